@@ -57,7 +57,8 @@ func Degrade(run *Run, events map[int32][]event.Event, without []string, nodes [
 			if names && e.Args.Read == 0 {
 				e.Action, e.Args = "", event.Args{}
 			}
-			if e.State.Has &^= hidden; e.State.Has == 0 {
+			e.State.Has &^= hidden
+			if e.State.Has == 0 {
 				e.State = event.State{}
 			}
 			if slices.Contains(unsaid.Fields, UnloggedLog) {
@@ -88,7 +89,8 @@ func Degrade(run *Run, events map[int32][]event.Event, without []string, nodes [
 			left[id] = append(left[id], e)
 		}
 	}
-	if slices.Sort(unsaid.Actions); len(unsaid.Fields)+len(unsaid.Actions) > 0 {
+	slices.Sort(unsaid.Actions)
+	if len(unsaid.Fields)+len(unsaid.Actions) > 0 {
 		out.Unlogged = &unsaid
 	}
 	return &out, left, nil

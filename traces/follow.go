@@ -86,7 +86,8 @@ func (p *pass) run(ctx context.Context) *stream.Failure {
 // round validates what the files have now. Unless it is the last, it leaves what a later one may complete.
 func (p *pass) round(last bool) (failure *stream.Failure, restarted bool) {
 	err := p.files.Scan(!last)
-	if restarted = err == nil && p.mustRestart(); restarted {
+	restarted = err == nil && p.mustRestart()
+	if restarted {
 		if p.OnRestart != nil {
 			p.OnRestart()
 		}

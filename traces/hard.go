@@ -54,7 +54,8 @@ func hardWithoutNode(run *Run, events []event.Event, length int, lost int32, cha
 	byNode, kept, end := map[int32][]event.Event{}, 0, 0
 	for ; end < len(events) && kept < length; end++ {
 		e := events[end]
-		if byNode[e.Node.ID] = append(byNode[e.Node.ID], e); e.Node.ID != lost {
+		byNode[e.Node.ID] = append(byNode[e.Node.ID], e)
+		if e.Node.ID != lost {
 			kept++
 		}
 	}
@@ -67,7 +68,8 @@ func hardWithoutNode(run *Run, events []event.Event, length int, lost int32, cha
 	}
 	c := &HardCase{Run: out, Lost: lost, Hidden: max(1, hiddenAtOnce(byNode, lost))}
 	if change {
-		if c.Changed = changeLate(left, lost); c.Changed == "" {
+		c.Changed = changeLate(left, lost)
+		if c.Changed == "" {
 			return nil, nil
 		}
 	}
@@ -91,7 +93,8 @@ func hiddenAtOnce(byNode map[int32][]event.Event, node int32) int {
 		switch byNode[node][i].Action {
 		case kraft.ActionAppend.String(), kraft.ActionFlush.String(): // not counted (internal/pernode/lazy.go)
 		case kraft.ActionRestart.String():
-			if now++; i > 0 {
+			now++
+			if i > 0 {
 				now++ // count the crash before the restart
 			}
 		default:

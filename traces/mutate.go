@@ -465,7 +465,8 @@ func (f *field) here(path string) bool {
 	if f.path != "" {
 		return false
 	}
-	if f.left--; f.left < 0 {
+	f.left--
+	if f.left < 0 {
 		f.path = path
 		return true
 	}

@@ -53,7 +53,8 @@ func (r *readAhead) Read(e *event.Event) error {
 	if r.full == nil {
 		r.err = r.file.Read(e)
 		r.line, r.torn = r.file.Line(), r.file.Torn()
-		if r.direct++; r.direct == shortFile && r.err == nil && runtime.GOMAXPROCS(0) > 1 {
+		r.direct++
+		if r.direct == shortFile && r.err == nil && runtime.GOMAXPROCS(0) > 1 {
 			r.start()
 		}
 		return r.err
@@ -88,7 +89,8 @@ func (r *readAhead) decode() {
 		for i := range batch {
 			d := &batch[i]
 			d.err = r.file.Read(&d.event)
-			if d.line, d.torn = r.file.Line(), r.file.Torn(); d.err != nil {
+			d.line, d.torn = r.file.Line(), r.file.Torn()
+			if d.err != nil {
 				r.full <- batch
 				return
 			}

@@ -199,7 +199,8 @@ func (v *validator) nearest(w *global.State, n int, e *event.Event) []Near {
 		near := Near{Action: a.String(), Differences: c.N}
 		if len(c.List) > 0 {
 			d := c.List[0]
-			if near.First = textOf(&d); d.Spec != "" {
+			near.First = textOf(&d)
+			if d.Spec != "" {
 				near.First = fmt.Sprintf("%s %s, recorded %s", d.Field, d.Spec, d.Trace)
 			}
 		}

@@ -70,7 +70,8 @@ type output struct {
 
 // count notes an entry of the original.
 func (w *rewriter) count(it *Item) {
-	if w.inTrace = it.Trace; it.Segment == nil {
+	w.inTrace = it.Trace
+	if it.Segment == nil {
 		w.removed++
 	}
 }
@@ -86,7 +87,8 @@ func (w *rewriter) write(e *event.Entry) error {
 	if w.ext != event.BinaryExt {
 		return w.put(&w.recording, w.ext, event.AppendEntry(nil, e))
 	}
-	if w.unpacked = event.AppendUnpacked(w.unpacked, e); len(w.unpacked) < 1<<16 {
+	w.unpacked = event.AppendUnpacked(w.unpacked, e)
+	if len(w.unpacked) < 1<<16 {
 		return nil
 	}
 	return w.pack()

@@ -122,7 +122,8 @@ func (p PreVote) Has(id int32) bool { return p.All || slices.Contains(p.Only, id
 func (p *PreVote) UnmarshalJSON(b []byte) error {
 	*p = PreVote{}
 	var err error
-	if b = bytes.TrimSpace(b); len(b) > 0 && b[0] == '[' {
+	b = bytes.TrimSpace(b)
+	if len(b) > 0 && b[0] == '[' {
 		err = json.Unmarshal(b, &p.Only)
 	} else {
 		err = json.Unmarshal(b, &p.All)

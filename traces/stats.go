@@ -97,7 +97,8 @@ func (v *validator) summary() Stats {
 	for n := range v.members.IDs {
 		s.Incarnations += v.queue.Nodes[n].Incs
 		if t, ok := v.queue.Nodes[n].Source.(interface{ Torn() int }); ok {
-			if s.Torn += t.Torn(); t.Torn() > 0 {
+			s.Torn += t.Torn()
+			if t.Torn() > 0 {
 				s.TornFiles = append(s.TornFiles, v.queue.Nodes[n].Input.Name)
 			}
 		}
@@ -238,7 +239,8 @@ func (v *validator) addPartialStats(s *Stats) {
 	if c.All == 0 && len(s.Unlogged) == 0 {
 		return
 	}
-	if s.JudgedFrom = c.First; c.First == 0 {
+	s.JudgedFrom = c.First
+	if c.First == 0 {
 		s.JudgedFrom = -1
 	}
 }

@@ -273,7 +273,8 @@ func validatorOf(inputs []order.Input, first []order.Node, opt Options) (*valida
 		if run.Unlogged != nil {
 			b.Each[n] = run.Unlogged.Hidden
 		}
-		if step.Free[n] = opt.Hidden > 0 && (opt.HiddenAt == nil || slices.Contains(opt.HiddenAt, id)); step.Free[n] {
+		step.Free[n] = opt.Hidden > 0 && (opt.HiddenAt == nil || slices.Contains(opt.HiddenAt, id))
+		if step.Free[n] {
 			b.Each[n] = max(b.Each[n], opt.Hidden)
 		}
 	}
@@ -364,7 +365,8 @@ func (v *validator) result(rejection *Rejection) *Result {
 // end returns the result when no node can continue.
 func (v *validator) end() *Result {
 	if v.perNode != nil {
-		if v.stopAt = v.perNode.CheckUntraced(); v.stopAt > 0 {
+		v.stopAt = v.perNode.CheckUntraced()
+		if v.stopAt > 0 {
 			return v.result(&Rejection{}) // the caller validates again, up to that event
 		}
 		if v.perNode.Untraced >= 0 && v.budget.Exhausted {

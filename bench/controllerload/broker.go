@@ -91,7 +91,8 @@ func (b *broker) registration(clean bool) *kmsg.BrokerRegistrationRequest {
 		f, _ := metadata.FeatureOf(name)
 		q.Features = append(q.Features, kmsg.BrokerRegistrationRequestFeature{Name: name, MaxSupportedVersion: f.Max()})
 	}
-	if rand.Read(q.IncarnationID[:]); clean {
+	rand.Read(q.IncarnationID[:])
+	if clean {
 		q.PreviousBrokerEpoch = b.epoch.Load()
 	}
 	return q
@@ -128,7 +129,8 @@ func (b *broker) run(ctx context.Context, registration *kmsg.BrokerRegistrationR
 			case r.ShouldShutdown:
 				return
 			case !r.IsFenced && !q.WantShutdown:
-				if pause = b.c.heartbeatInterval(); !b.healthy.Swap(true) { // real brokers do not start in the same instant
+				pause = b.c.heartbeatInterval()
+				if !b.healthy.Swap(true) { // real brokers do not start in the same instant
 					pause = mathrand.N(pause)
 				}
 			}

@@ -61,7 +61,8 @@ func (l *client) send(q kmsg.Request, timeout time.Duration) (_ kmsg.Response, e
 	if l.reuse && l.frame != nil {
 		frames.Put(l.frame)
 	}
-	if l.frame = nil; l.conn == nil {
+	l.frame = nil
+	if l.conn == nil {
 		l.node = l.c.active.Load()
 		conn, err := net.DialTimeout("tcp", l.c.nodes[l.node].addr, timeout)
 		if err != nil {
@@ -84,7 +85,8 @@ func (l *client) send(q kmsg.Request, timeout time.Duration) (_ kmsg.Response, e
 	if err := binary.Read(l.conn, binary.BigEndian, &size); err != nil {
 		return nil, err
 	}
-	if l.frame = new([]byte); l.reuse {
+	l.frame = new([]byte)
+	if l.reuse {
 		l.frame = frames.Get().(*[]byte)
 	}
 	*l.frame = slices.Grow((*l.frame)[:0], int(size))[:size]

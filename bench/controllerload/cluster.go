@@ -145,7 +145,8 @@ func (c *cluster) takeP99() string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	arrived, read := c.arrived, c.read
-	if c.arrived, c.read = nil, nil; len(read) == 0 {
+	c.arrived, c.read = nil, nil
+	if len(read) == 0 {
 		return ""
 	}
 	slices.Sort(arrived)

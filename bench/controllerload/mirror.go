@@ -45,8 +45,10 @@ func (o *observer) fetch(ctx context.Context, reset func(), take func(*records.B
 		return nil
 	}
 	r := resp.(*kmsg.FetchResponse).Topics[0].Partitions[0]
-	if o.epoch = max(o.epoch, r.CurrentLeader.LeaderEpoch); r.ErrorCode != 0 {
-		if o.tryNext(); r.CurrentLeader.LeaderID > 0 {
+	o.epoch = max(o.epoch, r.CurrentLeader.LeaderEpoch)
+	if r.ErrorCode != 0 {
+		o.tryNext()
+		if r.CurrentLeader.LeaderID > 0 {
 			o.c.active.Store(r.CurrentLeader.LeaderID - 1)
 		}
 		sleep(ctx, backoff)
@@ -115,7 +117,8 @@ func (o *observer) fetchSnapshot(end int64, epoch int32) (data []byte, ok bool) 
 			return nil, false
 		}
 		r := resp.(*kmsg.FetchSnapshotResponse).Topics[0].Partitions[0]
-		if data = append(data, r.Bytes...); r.ErrorCode != 0 || int64(len(data)) == r.Size {
+		data = append(data, r.Bytes...)
+		if r.ErrorCode != 0 || int64(len(data)) == r.Size {
 			return data, r.ErrorCode == 0
 		}
 	}
@@ -199,7 +202,8 @@ func (m *mirror) follow(ctx context.Context) {
 		})
 		m.mu.Lock()
 		m.end, m.endEpoch = m.next.Load(), m.lastEpoch
-		if m.failure = err; snapshot != nil {
+		m.failure = err
+		if snapshot != nil {
 			m.image = snapshot
 		}
 		m.mu.Unlock()

@@ -129,7 +129,8 @@ func (c *cluster) aclLoad() error {
 	creations := []kmsg.CreateACLsRequestCreation{allow("User:app", kmsg.ACLResourcePatternTypePrefixed, "app.")}
 	var filters []kmsg.DeleteACLsRequestFilter
 	for i, topic := range numbered("team.events.", c.acls) {
-		if creations = append(creations, allow(user(i/perUser), kmsg.ACLResourcePatternTypeLiteral, topic)); i%(100*perUser) == 0 {
+		creations = append(creations, allow(user(i/perUser), kmsg.ACLResourcePatternTypeLiteral, topic))
+		if i%(100*perUser) == 0 {
 			filters = append(filters, kmsg.DeleteACLsRequestFilter{
 				Principal: new(user(i / perUser)), ResourceType: kmsg.ACLResourceTypeAny, ResourcePatternType: kmsg.ACLResourcePatternTypeAny,
 				Operation: kmsg.ACLOperationAny, PermissionType: kmsg.ACLPermissionTypeAny,
@@ -213,7 +214,8 @@ func (c *cluster) isrBurst() error {
 	if err := c.measure("shrink ISRs one by one", func(ctx context.Context) (string, error) {
 		began, chosen := time.Now(), map[int32]int{}
 		n, err := c.alterISRs(ctx, 1, func(p *records.PartitionRecord) []int32 {
-			if chosen[p.Leader]++; chosen[p.Leader] > c.requests {
+			chosen[p.Leader]++
+			if chosen[p.Leader] > c.requests {
 				return nil
 			}
 			return []int32{p.Leader}

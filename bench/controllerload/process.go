@@ -152,7 +152,8 @@ func (p *controller) usageLocked() (cpu time.Duration, peak int) {
 func (p *controller) resetPeak() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.peak = 0; p.cmd != nil {
+	p.peak = 0
+	if p.cmd != nil {
 		os.WriteFile(p.procFile("clear_refs"), []byte("5"), 0) // without permission, the peak is that of the whole run
 	}
 }

@@ -138,7 +138,8 @@ func (v *verdict) checkModels(m *module.Module, names []string, clean map[string
 		}
 		for _, p := range was.Reached {
 			if complete && left[p] > 0 {
-				if left[p]--; left[p] == 0 {
+				left[p]--
+				if left[p] == 0 {
 					v.note(byNever, p, "")
 				}
 			}

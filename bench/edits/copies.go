@@ -49,7 +49,8 @@ func load(dir string, rules, but []string) (*source, error) {
 		} else if err != nil {
 			return nil, err
 		}
-		if exports[p.ImportPath] = p.Export; p.ImportPath == path+dir {
+		exports[p.ImportPath] = p.Export
+		if p.ImportPath == path+dir {
 			names = p.GoFiles
 		}
 	}

@@ -79,7 +79,8 @@ func (r *run) replica(s *source) error {
 				return nil
 			}
 			v, err := cached(r, fmt.Sprint(try.name, "-", i+1), func() (verdict, error) { return try.by(i + 1) })
-			if v.Seconds += was.Seconds; v.By == "" {
+			v.Seconds += was.Seconds
+			if v.By == "" {
 				v.By, v.What, v.Model = was.By, was.What, was.Model
 			}
 			verdicts[i] = v

@@ -93,7 +93,8 @@ func judgeChild() error {
 }
 
 func judgeActive(ctx context.Context, m *module.Module) (by, detail string) {
-	if by, detail = judgeWalks(ctx, m, firstWalks); by == byProgress {
+	by, detail = judgeWalks(ctx, m, firstWalks)
+	if by == byProgress {
 		return by, detail
 	}
 	switch r, err := m.Refine(checker.Options{Context: ctx, Workers: 1}); {

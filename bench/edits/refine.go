@@ -56,14 +56,16 @@ func (r *run) refineUnsafe() error {
 		if err != nil {
 			return fmt.Errorf("%s: %w", r.edits[i].row(), err)
 		}
-		if tried++; len(out) == 0 {
+		tried++
+		if len(out) == 0 {
 			continue
 		}
 		fmt.Printf("%s\t%s", r.edits[i].row(), out)
 		if strings.Contains(out, passes) {
 			passed++
 		}
-		if unsafe++; unsafe == unsafeEdits {
+		unsafe++
+		if unsafe == unsafeEdits {
 			break
 		}
 	}

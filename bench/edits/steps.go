@@ -69,7 +69,8 @@ func steps(model *module.Model, after, last int) (*reach, error) {
 		}
 		on.Edit = n
 		defer func() {
-			if on.Edit = 0; recover() != nil {
+			on.Edit = 0
+			if recover() != nil {
 				differ[n] = true
 			}
 		}()
@@ -90,7 +91,8 @@ func steps(model *module.Model, after, last int) (*reach, error) {
 	}
 	on.Met = all
 	on.Beside = func(spec any, take func(spec any) []any) {
-		if asked++; asked > often && asked%oneIn != 0 {
+		asked++
+		if asked > often && asked%oneIn != 0 {
 			return
 		}
 		on.Met = map[int]bool{}

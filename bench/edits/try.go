@@ -39,7 +39,8 @@ func (b *stepComparer) Deliver(r *kraft.Replica, m *kraft.Msg, out *kraft.Steps)
 // for a decreasing fraction of the later ones.
 func (b *stepComparer) compare(r *kraft.Replica, m *kraft.Msg, out *kraft.Steps, take func(*kraft.System, *kraft.Steps)) {
 	from := len(out.List)
-	if b.asked++; b.asked%(b.asked/often+1) != 0 {
+	b.asked++
+	if b.asked%(b.asked/often+1) != 0 {
 		take(b.System, out)
 		return
 	}
@@ -126,7 +127,8 @@ func newStepComparer(m *kraft.Model, edits int) *stepComparer {
 	on.Met = nil
 	for i := range edits {
 		b.same = append(b.same, i+1)
-		if on.Edit = i + 1; met[on.Edit] {
+		on.Edit = i + 1
+		if met[on.Edit] {
 			b.made[on.Edit] = kraft.NewSystem(m, kraft.Variant{})
 		}
 	}

@@ -50,7 +50,8 @@ func (r *run) runWitnesses(list []witness, verdicts []verdict) error {
 				return nil
 			}
 			said, err := cached(r, fmt.Sprint(filepath.Base(w.dir), "-", hash, "-", i+1), func() (verdict, error) { return ask(i + 1) })
-			if v.Seconds += said.Seconds; said.By != "" {
+			v.Seconds += said.Seconds
+			if said.By != "" {
 				v.By, v.What, v.Model = byWitness, said.What, w.dir
 			}
 			return err

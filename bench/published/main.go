@@ -160,7 +160,8 @@ func score(m *module.Module, progress bool) (string, error) {
 		if !gate.GuardOnly(m, res) {
 			return "outcome: " + found, nil
 		}
-		if guardOnly = append(guardOnly, c); len(guardOnly) == 1 {
+		guardOnly = append(guardOnly, c)
+		if len(guardOnly) == 1 {
 			verdict = "guard only: " + found
 		}
 	}

@@ -86,7 +86,8 @@ func (r *record) hash(dir string) (string, error) {
 			return definition
 		})
 		for line := range strings.Lines(text) {
-			if line = strings.TrimRight(line, " \n"); line != "" {
+			line = strings.TrimRight(line, " \n")
+			if line != "" {
 				fmt.Fprintln(h, line)
 			}
 		}

@@ -358,7 +358,8 @@ func (d *differ) compare(c *Comparison, opt *DiffOptions) error {
 			break
 		}
 	}
-	if c.Status = c.status(); c.Status == Same {
+	c.Status = c.status()
+	if c.Status == Same {
 		c.Counts = &SideCounts{Common: c.Compared}
 		return nil
 	}
@@ -405,7 +406,8 @@ func blame(v *Divergence, spec *explore.Erased, l *projection, states ...explore
 		return process == last.Process && i == last.Instance && (l != nil || message == last.Message)
 	}
 	if e, ok := spec.Original.(explore.Attempter); ok && e.CanExplain() && last.Process >= 0 {
-		if v.Unoffered = e.Unoffered(last.Instance.Action); v.Unoffered != "" {
+		v.Unoffered = e.Unoffered(last.Instance.Action)
+		if v.Unoffered != "" {
 			return
 		}
 		found := false

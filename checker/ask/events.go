@@ -64,7 +64,8 @@ func (e erased) searchEvents(q Events) (err error) {
 			k := &w.Children[i]
 			events := q.After(at.events, k.Instance.Action, k.Reached.First)
 			if events != at.events && !visited[events] {
-				if visited[events] = true; !q.Visit(events) {
+				visited[events] = true
+				if !q.Visit(events) {
 					return nil
 				}
 			}

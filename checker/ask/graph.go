@@ -133,7 +133,8 @@ func buildGraph(spec *explore.Erased, limit int) (_ *StateGraph, err error) {
 	// expand adds a state's steps and successors. If from is nil, it adds the initial states.
 	expand := func(from *StateNode, state explore.State) error {
 		var path []uint32
-		if steps, sink.Edge = nil, 0; from == nil {
+		steps, sink.Edge = nil, 0
+		if from == nil {
 			valid.Init(sink)
 		} else {
 			path, paths[from.Number] = paths[from.Number], nil

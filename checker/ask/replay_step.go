@@ -38,7 +38,8 @@ func resolveStep(info *contract.Info, step report.ITFStep) namedStep {
 		func(a string) bool { return a == name },
 		func(a string) bool { return strings.EqualFold(plain(a), plain(name)) },
 	} {
-		if n.action = slices.IndexFunc(info.Actions, same); n.action >= 0 {
+		n.action = slices.IndexFunc(info.Actions, same)
+		if n.action >= 0 {
 			break
 		}
 	}

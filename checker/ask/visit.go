@@ -104,7 +104,8 @@ func (e erased) offer(p *Position, next []explore.Successor) {
 				name = fmt.Sprintf("start %08x", crc32.ChecksumIEEE([]byte(text)))
 			}
 		}
-		if uses[name]++; uses[name] > 1 {
+		uses[name]++
+		if uses[name] > 1 {
 			name += fmt.Sprint(" #", uses[name])
 		}
 		p.Steps, p.Names = append(p.Steps, text), append(p.Names, name)

@@ -160,7 +160,8 @@ func examineMatch(w *WhyResult, spec *explore.Erased, e attempter, a contract.Ac
 	}
 	w.Distinct, w.LimitedBy, w.Trace = r.Distinct, r.LimitedBy, r.Witness
 	if r.Status != report.Found {
-		if w.Status = r.Status; r.Status == report.Absent {
+		w.Status = r.Status
+		if r.Status == report.Absent {
 			return fmt.Errorf("no state of %s matches %q", w.Spec, at)
 		}
 		return nil

@@ -240,7 +240,8 @@ func tryModule(cmd *cobra.Command, f *runFlags, g *gate.Gate, m *module.Module) 
 		if err := lines.Encode(b); err != nil {
 			return err
 		}
-		if last = b.Source; m.Parting != nil {
+		last = b.Source
+		if m.Parting != nil {
 			last = b.Parting
 		}
 		fmt.Fprintf(tw, "%s\t%s\t%d\t%s\t%s\t%.2f\t%s\n", b.ID, a.By(), b.Steps, b.Model, gate.Count(b.Distinct), b.Seconds, last)

@@ -34,7 +34,8 @@ func (f *runFlags) distributable(cmd *cobra.Command) {
 			return err
 		}
 		stderr := cmd.ErrOrStderr()
-		if f.cluster = world; world.Rank() > 0 {
+		f.cluster = world
+		if world.Rank() > 0 {
 			cmd.SetOut(io.Discard)
 			cmd.SetErr(io.Discard)
 			f.output.File, f.output.report = "", ""

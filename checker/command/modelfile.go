@@ -142,7 +142,8 @@ func keyLines(text []byte) (top map[string]int, tables []*modelTable) {
 		line := 0
 		for keys := e.Key(); keys.Next(); {
 			n := keys.Node()
-			if names = append(names, string(n.Data)); line == 0 {
+			names = append(names, string(n.Data))
+			if line == 0 {
 				line = p.Shape(n.Raw).Start.Line
 			}
 		}

@@ -151,7 +151,8 @@ func (p *Program) modelsAsJSON(w io.Writer, m *modelFlags) (err error) {
 		}
 	}
 	if m.named() {
-		if list, families = nil, nil; all == nil {
+		list, families = nil, nil
+		if all == nil {
 			list, err = m.choose(module.Variant{})
 		}
 	}

@@ -157,7 +157,8 @@ func (f *simulateFlags) choose(cmd *cobra.Command) (e *gate.Case, sample func() 
 
 func (f *simulateFlags) write(e *gate.Case, r *simulate.Result) error {
 	if r.Status == report.NoViolation {
-		if r.Vacuity = simulationVacuity(r); r.Vacuity != "" {
+		r.Vacuity = simulationVacuity(r)
+		if r.Vacuity != "" {
 			r.Status = report.Vacuous
 		}
 	}

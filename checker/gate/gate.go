@@ -255,7 +255,8 @@ func (g *Gate) Models(m *module.Module, title, note string) error {
 		fmt.Fprintf(tw, "%s\t%s\t%s%s\t%s\t%s\t%s\t%.2f\t\n", c.Name, mark(res, res.Distinct, c.Distinct), text, Count(res.Generated),
 			mark(res, uint64(res.Depth), uint64(c.Depth)), verdict, sometimes(res), res.Seconds)
 		g.record(c, res, before)
-		if rows++; g.Wrong > before {
+		rows++
+		if g.Wrong > before {
 			wrong = append(wrong, c.Name)
 		}
 		distinct, generated, seconds = distinct+res.Distinct, generated+res.Generated, seconds+res.Seconds

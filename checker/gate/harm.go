@@ -112,7 +112,8 @@ func findHarmNearby(cases []*Case, v module.Variant, opt checker.Options) (*Harm
 			return nil, err
 		}
 		search := checker.Options{Context: opt.Context, Workers: opt.Workers, SkipValidation: true, MaxDistinct: maxHarmStatesPerModel}
-		if search.Properties = Outcomes(c.Module(), run.Info()); search.Properties == nil {
+		search.Properties = Outcomes(c.Module(), run.Info())
+		if search.Properties == nil {
 			continue
 		}
 		res, err := run.Run(search)
@@ -127,7 +128,8 @@ func findHarmNearby(cases []*Case, v module.Variant, opt checker.Options) (*Harm
 		if opt.Context != nil && opt.Context.Err() != nil {
 			break
 		}
-		if states += max(res.Distinct, 10_000); res.Status == checker.Limit || c.raises == 3 {
+		states += max(res.Distinct, 10_000)
+		if res.Status == checker.Limit || c.raises == 3 {
 			continue
 		}
 		if c.raises > 0 && res.Distinct == c.size/growth {

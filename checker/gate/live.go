@@ -104,7 +104,8 @@ func (g *Gate) InTheEnd(modules []*module.Module, bugs bool) error {
 				g.changed = true
 				mark = fmt.Sprintf("* (pinned %s, %s, %s)", Count(r.Pin.Distinct), Count(r.Pin.Suffix), Count(r.Pin.Fair))
 			}
-			if rows++; mark != "" || held < len(r.Properties) {
+			rows++
+			if mark != "" || held < len(r.Properties) {
 				g.Wrong, wrong = g.Wrong+1, append(wrong, r.Name)
 			}
 			fmt.Fprintf(tw, "%s\t%s\t%s\t%s\t%s%s\t%s%s\t%.2f\n", r.Name, Count(r.Distinct), Count(r.Suffix), Count(r.Components), Count(r.Fair), mark, holdText(held), text, r.Seconds)

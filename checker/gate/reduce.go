@@ -34,7 +34,8 @@ func (c *Case) Run(v module.Variant, opt checker.Options, mayReduce bool) (*chec
 			return nil, err
 		}
 	}
-	if opt.ExpectedStates = c.Distinct; opt.Symmetry && c.Orbits > 0 {
+	opt.ExpectedStates = c.Distinct
+	if opt.Symmetry && c.Orbits > 0 {
 		opt.ExpectedStates = c.Orbits
 	}
 	return run.Run(opt)

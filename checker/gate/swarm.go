@@ -90,7 +90,8 @@ func RunSwarm(m *module.Module, so SwarmOptions, opt checker.Options) (*SwarmRes
 				result.Failure, err = s.minimize(x)
 				return result, err
 			}
-			if result.Canceled = x.Status == checker.Limit; result.Canceled {
+			result.Canceled = x.Status == checker.Limit
+			if result.Canceled {
 				return result, nil
 			}
 		}

@@ -116,7 +116,8 @@ func addWalk(r *simulate.Result, w *module.Walk, number uint64) {
 	}
 	for i := range w.Reached.Or(w.Violated).All() {
 		p := &r.Properties[i]
-		if p.Behaviours++; p.Behaviours == 1 {
+		p.Behaviours++
+		if p.Behaviours == 1 {
 			p.First, p.Verdict = number, "reached"
 		}
 		if w.Violated.Has(i) {

@@ -183,7 +183,8 @@ func (c *check) places() *Violation {
 		if from := max(next, end); from < at {
 			c.holes = append(c.holes, hole{from: from, to: at, before: n})
 		}
-		if next = at; !p.append() {
+		next = at
+		if !p.append() {
 			continue
 		}
 		if op := &c.ops[p.op]; at < end && (c.opt.entry(at).Internal || c.opt.entry(at).Value != op.Value) {

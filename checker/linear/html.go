@@ -207,7 +207,8 @@ func neighbours(ops []Op, v *Violation) []Op {
 	index, near := make([]int, len(ops)), make([]int64, len(ops))
 	for i := range ops {
 		index[i] = i
-		if near[i] = distance(i); slices.Contains(must, i) {
+		near[i] = distance(i)
+		if slices.Contains(must, i) {
 			near[i] = -1
 		}
 	}

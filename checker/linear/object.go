@@ -139,7 +139,8 @@ func CheckObject(ops []ObjectOp, o Object, l Limits) (res Result, err error) {
 		return res, nil
 	}
 	l.Ops = max(len(all), 1)
-	if res.Verdict, res.Reason = findOrder(model, o.hints(), all, l); res.Verdict != NotLinearizable {
+	res.Verdict, res.Reason = findOrder(model, o.hints(), all, l)
+	if res.Verdict != NotLinearizable {
 		return res, nil
 	}
 	slices.Sort(ends)
@@ -152,7 +153,8 @@ func CheckObject(ops []ObjectOp, o Object, l Limits) (res Result, err error) {
 	op := &ops[v.Later]
 	v.Text = fmt.Sprintf("the history is linearizable until time %s, but not with the response that client %d then received (called at %s): %s",
 		timeText(o.Time, op.Return), op.Client, timeText(o.Time, op.Call), model.DescribeOperation(op, nil))
-	if v.Earlier = o.failedSource(ops, op); v.Earlier >= 0 {
+	v.Earlier = o.failedSource(ops, op)
+	if v.Earlier >= 0 {
 		write := &ops[v.Earlier]
 		v.Text += fmt.Sprintf("; only a failed write has that value, which client %d called at %s", write.Client, timeText(o.Time, write.Call))
 	}

@@ -78,7 +78,8 @@ func newOrder(model porcupine.Model, in hints, ops []porcupine.Operation) *order
 		if in.value != nil {
 			sees, leaves, writes := in.value(ops[i].Input)
 			k.reads = leaves == nil // includes a compare-and-set that failed
-			if k.writes = writes; sees != nil {
+			k.writes = writes
+			if sees != nil {
 				k.sees = o.id(sees)
 			}
 			if leaves != nil {
@@ -161,7 +162,8 @@ func (o *order) step(state uint32, i int32) (bool, uint32) {
 
 // limitReached counts a step and reports whether a limit is reached.
 func (o *order) limitReached() bool {
-	if o.steps++; o.steps%(1<<12) == 1 && !o.until.IsZero() && time.Now().After(o.until) {
+	o.steps++
+	if o.steps%(1<<12) == 1 && !o.until.IsZero() && time.Now().After(o.until) {
 		o.late = true
 	}
 	return o.late || len(o.visited) > o.most || o.stalled()

@@ -118,7 +118,8 @@ func CheckRegister(ops []RegisterOp, l Limits, name func(uint64) string) Result 
 	if more {
 		// Choose the last end at which the number of called operations is within the limit.
 		n, _ := slices.BinarySearch(ends, calls[l.ops()])
-		if ends = ends[:n]; n == 0 {
+		ends = ends[:n]
+		if n == 0 {
 			res.Reason = fmt.Sprintf("more than %d concurrent operations", l.ops())
 			return res
 		}

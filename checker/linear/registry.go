@@ -241,7 +241,8 @@ func (s *registryState) register(in *RegistryOp, answered bool) (bool, *registry
 	}
 	if answered {
 		var ok bool
-		if ok, next = next.is(at, in.ID); !ok {
+		ok, next = next.is(at, in.ID)
+		if !ok {
 			return false, s
 		}
 	}

@@ -85,7 +85,8 @@ func findConflict(model porcupine.Model, ops []porcupine.Operation) (conflict []
 		if i := slices.IndexFunc(groups, (*group).readsUnwritten); i >= 0 {
 			return groups[i].extremes(), true
 		}
-		if conflict = sortGroups(groups); conflict != nil {
+		conflict = sortGroups(groups)
+		if conflict != nil {
 			break
 		}
 	}

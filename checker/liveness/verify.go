@@ -50,7 +50,8 @@ func (l *liveRun) revisit(trace []report.TraceStep, edges []uint32) (visits []vi
 				v.step, v.taken, found = step, fair, finger(c.State) == finger(l.spec.Type.Unbox(trace[i+1].State))
 			}
 		})
-		if l.spec.Next(state, sink); !found {
+		l.spec.Next(state, sink)
+		if !found {
 			return nil, false
 		}
 		v.bounds = sink.Met

@@ -41,7 +41,8 @@ func check(d *machine.Definition, opt checker.Options) (_ *Result, err error) {
 		r.Safety.Status, r.Safety.Vacuity = checker.Holds, ""
 	}
 	name, status, violations := s.Info().Name, r.Safety.Status, r.Safety.Violations
-	if opt.Symmetry = false; status == checker.Holds && live {
+	opt.Symmetry = false
+	if status == checker.Holds && live {
 		opt.WithinBounds = opt.WithinBounds || !d.CutsFairSteps()
 		if r.Liveness, err = s.RunLiveness(opt); err != nil {
 			return nil, err

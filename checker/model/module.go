@@ -34,7 +34,8 @@ func moduleOf(build func(*Config) *machine.Definition) *module.Module {
 		if _, twice := l.Pins[i.name]; twice || i.name == "" {
 			misnamed = fmt.Errorf("every named model needs a unique name, but %q is empty or used twice", i.name)
 		}
-		if l.Pins[i.name] = (module.Pin{Distinct: i.states}); i.name == first.Name() {
+		l.Pins[i.name] = (module.Pin{Distinct: i.states})
+		if i.name == first.Name() {
 			l.Models[0] = i
 		} else {
 			l.Models = append(l.Models, i)

@@ -44,7 +44,8 @@ func (a *Actors[S, N, M]) takeMonitored(s *S, step Step[N, M], node *N, out *Out
 		return false
 	}
 	for _, e := range out.sent {
-		if a.network(s).Send(e.From, e.To, e.Body); e.From == Nobody && a.network(s).FIFO {
+		a.network(s).Send(e.From, e.To, e.Body)
+		if e.From == Nobody && a.network(s).FIFO {
 			a.group.ClaimQueue(int(step.Actor), int(e.To))
 		}
 	}

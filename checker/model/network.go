@@ -205,7 +205,8 @@ func addReceive[S, M any](m *Model[S], name string, network func(*S) *Network[M]
 	// only the head of a queue can be delivered.
 	offered := func(s *S) []Envelope[M] {
 		n := network(s)
-		if n.requireOrder(); n.Lossy && !lossy || n.Duplicating && n.FIFO && !again {
+		n.requireOrder()
+		if n.Lossy && !lossy || n.Duplicating && n.FIFO && !again {
 			panic("an action gave the Network of " + name + " a fault that it has in no initial state: set its faults in an initial state")
 		}
 		return n.c.Firsts(func(a, b *Envelope[M]) bool { return a.onLinkOf(b) && (n.FIFO || sameBody(codec, a, b)) })

@@ -63,7 +63,8 @@ func Of[M, R any](l *Listing[M, R]) *Module {
 		return names
 	}
 	m.Guards = m.guardsIn(nil)
-	if m.Example = l.Example; m.Example == "" && len(m.Guards) > 0 {
+	m.Example = l.Example
+	if m.Example == "" && len(m.Guards) > 0 {
 		m.Example = m.Guards[0]
 	}
 	m.blank = func(name string) *Model {

@@ -79,7 +79,8 @@ func (c *Coverage) Warn(info *contract.Info, r *Result) {
 	}
 	taken := map[string]bool{}
 	for _, a := range c.Actions {
-		if taken[a.Name] = a.Taken+a.Within > 0; !taken[a.Name] {
+		taken[a.Name] = a.Taken+a.Within > 0
+		if !taken[a.Name] {
 			c.Warnings = append(c.Warnings, fmt.Sprintf("action %s is never enabled", a.Name))
 		}
 	}

@@ -227,7 +227,8 @@ func (a *layout) notesX() int {
 // owner returns the process that a field belongs to, or -1 if there is none.
 func (a *layout) owner(path string) (process int, name string) {
 	part, name, ok := strings.Cut(path, ".")
-	if process = slices.Index(a.d.Processes, part); process < 0 {
+	process = slices.Index(a.d.Processes, part)
+	if process < 0 {
 		return -1, path
 	}
 	if !ok {

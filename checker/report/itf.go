@@ -287,7 +287,8 @@ func ReadITF(r io.Reader, only ...string) (*ITF, error) {
 			state.keys, state.items = append(state.keys, itfValue{kind: itfAtom, text: name}), append(state.items, v)
 		}
 		step := itfStepOf(s)
-		if step.Step = cmp.Or(step.Step, actions[i]); step != (ITFStep{}) {
+		step.Step = cmp.Or(step.Step, actions[i])
+		if step != (ITFStep{}) {
 			out.Steps = append(out.Steps, make([]ITFStep, len(file.States)-len(out.Steps))...)
 			out.Steps[i] = step
 		}
@@ -436,7 +437,8 @@ func itfText(raw json.RawMessage) (text string, ok bool, err error) {
 	}
 	if special.Tag != nil && special.Tag[0] == '"' && isITFUnit(special.Value) {
 		var fields map[string]json.RawMessage
-		if json.Unmarshal(raw, &fields); len(fields) == 2 {
+		json.Unmarshal(raw, &fields)
+		if len(fields) == 2 {
 			return itfText(special.Tag)
 		}
 	}

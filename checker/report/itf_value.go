@@ -48,7 +48,8 @@ func parseITFValue(path string, raw json.RawMessage, array itfKind, depth int) (
 		return err
 	}
 	elements := func(kind itfKind, what string, raw json.RawMessage, take func(json.RawMessage) error) error {
-		if v.kind = kind; raw[0] != '[' {
+		v.kind = kind
+		if raw[0] != '[' {
 			return fmt.Errorf("%s: %s is not a list", path, what)
 		}
 		var inner error
@@ -102,7 +103,8 @@ func parseITFValue(path string, raw json.RawMessage, array itfKind, depth int) (
 func (v itfValue) String() string {
 	var parts []string
 	for i, item := range v.items {
-		if parts = append(parts, item.String()); v.keys != nil {
+		parts = append(parts, item.String())
+		if v.keys != nil {
 			parts[i] = v.keys[i].String() + ": " + parts[i]
 		}
 	}
@@ -293,7 +295,8 @@ func (v itfValue) sameKeys(d described) bool {
 	n := 0
 	for _, key := range v.keys {
 		part := d.at(key.String())
-		if n += len(part.fields); part.isText {
+		n += len(part.fields)
+		if part.isText {
 			n++
 		}
 	}

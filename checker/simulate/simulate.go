@@ -215,7 +215,8 @@ func runErased(spec *explore.Erased, opt Options) (*Result, error) {
 	errs := make([]error, n)
 	for i, w := range walks {
 		wg.Go(func() {
-			if errs[i] = w.work(); errs[i] != nil {
+			errs[i] = w.work()
+			if errs[i] != nil {
 				run.last.Store(0) // stop the other workers too
 			}
 		})
@@ -374,7 +375,8 @@ func (run *simulation) add(k uint64, o *outcome) {
 		default:
 			continue
 		}
-		if p.Behaviours++; p.Behaviours == 1 {
+		p.Behaviours++
+		if p.Behaviours == 1 {
 			p.First = k
 		}
 	}
@@ -484,7 +486,8 @@ func (w *simulator) walk(k uint64) *outcome {
 			o.stuck, o.stopped = w.Sink.Met == 0, w.Sink.Met != 0
 			return o
 		}
-		if choice = w.draw(random); choice == nil { // all enabled actions have weight 0
+		choice = w.draw(random)
+		if choice == nil { // all enabled actions have weight 0
 			o.stopped = true
 			return o
 		}

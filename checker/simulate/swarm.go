@@ -108,7 +108,8 @@ func (w *simulator) search(k uint64) *outcome {
 func (w *simulator) switchOff(random uint64) (n uint64) {
 	share := random >> 8 % 4 // of 10
 	for a := range w.Info.Actions {
-		if w.off[a] = hashPair(random^store.HashK3, uint64(a))%10 < share; w.off[a] {
+		w.off[a] = hashPair(random^store.HashK3, uint64(a))%10 < share
+		if w.off[a] {
 			n++
 		}
 	}

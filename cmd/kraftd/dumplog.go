@@ -202,7 +202,8 @@ func (d *dumper) record(name string, b log.Batch, r log.Record) {
 	} else if d.data {
 		line += "payload: " + payload(r.Value)
 	}
-	if line = strings.TrimRight(line, " "); line != "|" {
+	line = strings.TrimRight(line, " ")
+	if line != "|" {
 		fmt.Fprintln(d.out, line)
 	}
 }

@@ -161,7 +161,8 @@ func (p *progressLine) add(doing string, bytes int64) {
 	if doing != p.doing {
 		p.doing, p.bytes, p.shown = doing, 0, 0
 	}
-	switch p.bytes += bytes; {
+	p.bytes += bytes
+	switch {
 	case p.bytes-p.shown < 16<<20:
 	case isDevice(p.w):
 		p.shown, p.open = p.bytes, true

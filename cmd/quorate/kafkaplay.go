@@ -114,7 +114,8 @@ func (p *kafkaPlay) run(cmd *cobra.Command, args []string) error {
 		}
 		lab.Record, lab.Logs = true, p.logs
 		o, err := schedule(lab)
-		if end(); err != nil {
+		end()
+		if err != nil {
 			return err
 		}
 		summary := &kafkatest.Summary{Releases: lab.Releases()}

@@ -98,7 +98,8 @@ func (s *kafkaSteer) run(cmd *cobra.Command, builds []string) error {
 		if err != nil {
 			return fmt.Errorf("%s: %w", b.name, err)
 		}
-		if answers[steered.Answer]++; !s.all && steered.Story != nil {
+		answers[steered.Answer]++
+		if !s.all && steered.Story != nil {
 			fmt.Fprintf(text, "Replicas A, B, … are the nodes 1, 2, …\n%s\n", steered.Story.Text(false))
 		}
 		fmt.Fprintf(text, "%s in %s: %v\n", b.name, b.model.Name, steered)
@@ -106,7 +107,8 @@ func (s *kafkaSteer) run(cmd *cobra.Command, builds []string) error {
 			verdict = command.Limit
 		}
 		for _, f := range steered.Findings {
-			if fmt.Fprintf(text, "  %s: %s\n", f.Kind, f.Text); !f.Known || s.failOnKnown {
+			fmt.Fprintf(text, "  %s: %s\n", f.Kind, f.Text)
+			if !f.Known || s.failOnKnown {
 				verdict = command.Violated
 			}
 		}
@@ -138,7 +140,8 @@ func (s *kafkaSteer) behaviours(ctx context.Context) (list []behaviour, err erro
 		if !ok {
 			return nil, fmt.Errorf("%q is not a mutation of the module election that breaks safety: see quorate bugs -list", s.mutate)
 		}
-		if b.variant.Mutation, s.model = mutation, cmp.Or(s.model, mutation.Model); s.witness+s.find == "" {
+		b.variant.Mutation, s.model = mutation, cmp.Or(s.model, mutation.Model)
+		if s.witness+s.find == "" {
 			opt.Properties = []string{mutation.Property}
 		}
 	} else if s.dropGuard != "" {
@@ -219,7 +222,8 @@ func witnesses(goals []string, opt checker.Options) (list []behaviour, err error
 			continue // steering cannot begin there
 		}
 		if models.Pins[m.Name].Distinct > smallModel {
-			if goals = slices.DeleteFunc(goals, func(goal string) bool { return found(goal) >= 0 }); len(goals) == 0 {
+			goals = slices.DeleteFunc(goals, func(goal string) bool { return found(goal) >= 0 })
+			if len(goals) == 0 {
 				return list, nil
 			}
 		}

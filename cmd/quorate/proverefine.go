@@ -57,7 +57,8 @@ func (f *proveFlags) refinedModels(t *logic.Theory) ([]kraftproof.Target, error)
 	var list []kraftproof.Target
 	var known []string
 	for _, m := range targets {
-		if known = append(known, m.Name); slices.Contains(names, m.Name) || names == nil && (f.deep || !m.Deep) {
+		known = append(known, m.Name)
+		if slices.Contains(names, m.Name) || names == nil && (f.deep || !m.Deep) {
 			list = append(list, m)
 		}
 	}
@@ -111,7 +112,8 @@ func (f *proveFlags) proveRefinement(cmd *cobra.Command) error {
 					return err
 				}
 			}
-			if results, stop = append(results, r), r.Failure != "" || ctx.Err() != nil; stop {
+			results, stop = append(results, r), r.Failure != "" || ctx.Err() != nil
+			if stop {
 				break
 			}
 		}
@@ -159,7 +161,8 @@ func writeRefinements(w io.Writer, results []*kraftproof.Refinement, untaken []s
 		case !r.Complete:
 			result = "sampled, no failure"
 		}
-		if steps += r.Steps; r.Extent != nil {
+		steps += r.Steps
+		if r.Extent != nil {
 			generated = r
 		} else {
 			checked, complete = checked+1, complete+logic.Truth(r.Complete)

@@ -116,7 +116,8 @@ func (f *proveFlags) theory() (t *logic.Theory, fails string, err error) {
 	var known []string
 	for _, a := range t.Actions {
 		for _, g := range a.Guards() {
-			if known = append(known, a.Name+"."+g); f.guard == a.Name+"."+g {
+			known = append(known, a.Name+"."+g)
+			if f.guard == a.Name+"."+g {
 				return t.With(a.Without(g)), fails, nil
 			}
 		}
@@ -134,7 +135,8 @@ func (f *proveFlags) selectFacts(t *logic.Theory, sections []string) ([]*logic.F
 		}
 		knownSections = append(knownSections, fact.Section)
 		if len(sections) == 0 || slices.Contains(sections, fact.Section) {
-			if knownFacts = append(knownFacts, fact.Name); f.step == "" || f.step == fact.Name {
+			knownFacts = append(knownFacts, fact.Name)
+			if f.step == "" || f.step == fact.Name {
 				facts = append(facts, fact)
 			}
 		}

@@ -49,7 +49,8 @@ if it has a broker, a kill, a new disk or several files of a node.`,
 					return err
 				}
 				var unfit error
-				if rec.Run, unfit = s.AsTraces(rec.Inputs); unfit != nil {
+				rec.Run, unfit = s.AsTraces(rec.Inputs)
+				if unfit != nil {
 					fields := strings.Join(without, ",")
 					return fmt.Errorf("trace degrade: --without %s does not apply: %w; %w", fields, err, unfit)
 				}

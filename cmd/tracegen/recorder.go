@@ -179,7 +179,8 @@ func (r *recorder) event(e *event.Event) error {
 	if err := r.nodes[i].Write(e); err != nil {
 		return err
 	}
-	if r.written[i]++; r.written[i]%flushEvery == 0 {
+	r.written[i]++
+	if r.written[i]%flushEvery == 0 {
 		return r.nodes[i].Flush()
 	}
 	return nil

@@ -120,7 +120,8 @@ func (s *simulation) checkRun(cfg sim.Config) (j runResult, err error) {
 		return j, err
 	}
 	res := &report.Traces.Stats
-	if j.broken = report.Broken(); j.broken == nil && res.Events != j.stats.Events {
+	j.broken = report.Broken()
+	if j.broken == nil && res.Events != j.stats.Events {
 		j.broken = fmt.Errorf("%d of %d events validated", res.Events, j.stats.Events)
 	}
 	if report.Traces.Verdict == traces.Accepted {

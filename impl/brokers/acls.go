@@ -130,7 +130,8 @@ func (f *filter) candidates(m *image.Image) []iter.Seq[*records.AccessControlEnt
 	switch {
 	case f.ResourceName != nil:
 		for how, name := range patternsOf(m, *f.ResourceName) {
-			if example.PatternType, example.ResourceName = int8(how), name; f.names(pattern{how: how, name: name}) {
+			example.PatternType, example.ResourceName = int8(how), name
+			if f.names(pattern{how: how, name: name}) {
 				all = append(all, m.ACLsLike(key, example))
 			}
 		}
@@ -171,7 +172,8 @@ func DeleteACLs(m *image.Image, q *kmsg.DeleteACLsRequest, e *Env) ([][]byte, *k
 	for i := 0; i < len(q.Filters) && tooMany == nil; i++ {
 		f, out := (*filter)(&q.Filters[i]), &resp.Results[i]
 		key := string((&kmsg.DeleteACLsRequest{Version: 1, Filters: q.Filters[i : i+1]}).AppendTo(nil))
-		if out.ErrorCode, out.ErrorMessage = f.refuse().fields(); out.ErrorCode != 0 || unmatched[key] {
+		out.ErrorCode, out.ErrorMessage = f.refuse().fields()
+		if out.ErrorCode != 0 || unmatched[key] {
 			continue
 		}
 		for _, r := range f.selected(m) {
@@ -205,7 +207,8 @@ func DescribeACLs(m *image.Image, q *kmsg.DescribeACLsRequest, _ *Env) ([][]byte
 		ResourceType: q.ResourceType, ResourceName: q.ResourceName, ResourcePatternType: q.ResourcePatternType,
 		Principal: q.Principal, Host: q.Host, Operation: q.Operation, PermissionType: q.PermissionType,
 	}
-	if resp.ErrorCode, resp.ErrorMessage = f.refuse().fields(); resp.ErrorCode != 0 {
+	resp.ErrorCode, resp.ErrorMessage = f.refuse().fields()
+	if resp.ErrorCode != 0 {
 		return nil, resp
 	}
 	places := map[pattern]int{}

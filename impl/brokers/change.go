@@ -42,7 +42,8 @@ func (d *draft) change(p *records.PartitionRecord, n records.PartitionRecord, c 
 	s := d.settings(p.TopicID)
 	elr := s.elr
 	endReassignment(&n)
-	if n.EligibleLeaderReplicas = nil; elr && len(n.Isr) < s.minISR {
+	n.EligibleLeaderReplicas = nil
+	if elr && len(n.Isr) < s.minISR {
 		n.EligibleLeaderReplicas = eligible(p, &n, c)
 	}
 	clean := true

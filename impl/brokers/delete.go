@@ -103,7 +103,8 @@ func (d *draft) deletable(of kmsg.DeleteTopicsRequestTopic) (*records.TopicRecor
 		if hidden := rights.refuseTopic(kmsg.ACLOperationDescribe, *of.Topic); hidden != nil {
 			return nil, hidden
 		}
-		if t = d.m.Topic(*of.Topic); t == nil {
+		t = d.m.Topic(*of.Topic)
+		if t == nil {
 			return nil, refused(kerr.UnknownTopicOrPartition, "there is no topic %s", *of.Topic)
 		}
 	} else if t == nil {

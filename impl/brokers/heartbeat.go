@@ -79,7 +79,8 @@ func UnchangedHeartbeat(m *image.Image, q *kmsg.BrokerHeartbeatRequest, s *Sessi
 func (d *draft) shutDown(b *image.Broker) bool {
 	leads := false
 	for p := range d.image().PartitionsOn(b.BrokerID) {
-		if leads = p.Leader == b.BrokerID; leads {
+		leads = p.Leader == b.BrokerID
+		if leads {
 			break
 		}
 	}

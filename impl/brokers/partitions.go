@@ -90,7 +90,8 @@ func (d *draft) extend(q *kmsg.CreatePartitionsRequestTopic, quota *mutationQuot
 	}
 	if assigned == nil {
 		var wrong *refusal
-		if assigned, wrong = d.place(more, replicas); wrong != nil {
+		assigned, wrong = d.place(more, replicas)
+		if wrong != nil {
 			return wrong
 		}
 	}

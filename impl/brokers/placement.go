@@ -157,7 +157,8 @@ func (p *placement) next(replicas int) []int32 {
 			continue
 		}
 		n := len(all)
-		if all = r.unfenced.next(p.round, all); len(all) == n {
+		all = r.unfenced.next(p.round, all)
+		if len(all) == n {
 			all = r.fenced.next(p.round, all)
 		}
 	}

@@ -57,7 +57,8 @@ func AlterQuotas(m *image.Image, q *kmsg.AlterClientQuotasRequest, e *Env) ([][]
 			out.Entity = append(out.Entity, kmsg.AlterClientQuotasResponseEntryEntity{Type: p.EntityType, Name: p.EntityName})
 		}
 		who, invalid := d.entityOf(parts)
-		if wrong = cmp.Or(wrong, invalid); wrong == nil {
+		wrong = cmp.Or(wrong, invalid)
+		if wrong == nil {
 			wrong = d.limit(parts, who.ip.given, entry.Ops)
 		}
 		out.ErrorCode, out.ErrorMessage = wrong.fields()

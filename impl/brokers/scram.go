@@ -53,7 +53,8 @@ func AlterCredentials(m *image.Image, q *kmsg.AlterUserSCRAMCredentialsRequest, 
 	tooMany := refuseCount(len(all), "users")
 	for _, c := range all {
 		out := kmsg.AlterUserSCRAMCredentialsResponseResult{User: c.user}
-		if out.ErrorCode, out.ErrorMessage = cmp.Or(tooMany, c.wrong).fields(); out.ErrorCode == 0 {
+		out.ErrorCode, out.ErrorMessage = cmp.Or(tooMany, c.wrong).fields()
+		if out.ErrorCode == 0 {
 			d.write(c.record)
 		}
 		resp.Results = append(resp.Results, out)

@@ -56,7 +56,8 @@ func CreateToken(m *image.Image, q *kmsg.CreateDelegationTokenRequest, e *Env) (
 	}
 	err := d.refuseTokens()
 	for _, r := range q.Renewers {
-		if t.Renewers = append(t.Renewers, "User:"+r.PrincipalName); err == nil && r.PrincipalType != "User" {
+		t.Renewers = append(t.Renewers, "User:"+r.PrincipalName)
+		if err == nil && r.PrincipalType != "User" {
 			err = kerr.InvalidPrincipalType
 		}
 	}

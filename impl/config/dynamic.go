@@ -133,7 +133,8 @@ func (c *Config) With(d Dynamic) (*Config, error) {
 	for _, l := range c.Listeners {
 		if security, ok := c.Security[l.Name]; ok && l.Protocol.UsesTLS() {
 			before := len(r.errs)
-			if security.SSL = r.listenerSSL(l); len(r.errs) == before {
+			security.SSL = r.listenerSSL(l)
+			if len(r.errs) == before {
 				with.Security[l.Name] = security
 			}
 		}

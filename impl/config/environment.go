@@ -99,7 +99,8 @@ func inspect(h *host.Host, name string, environ, overrides []string) (*Config, [
 	}
 	for _, override := range overrides {
 		key, value, ok := strings.Cut(override, "=")
-		if key = strings.TrimSpace(key); !ok || key == "" {
+		key = strings.TrimSpace(key)
+		if !ok || key == "" {
 			return nil, []error{errors.New("an -override value is not in the form key=value")}
 		}
 		entries = replace(entries, key, value)

@@ -49,7 +49,8 @@ type jaasParser struct {
 func (p *jaasParser) next() {
 	for p.rest != "" {
 		m := p.token.FindStringSubmatch(p.rest)
-		if p.rest = p.rest[len(m[0]):]; m[1] == "" {
+		p.rest = p.rest[len(m[0]):]
+		if m[1] == "" {
 			p.text, p.symbol = m[2]+jaasEscape.ReplaceAllStringFunc(m[3]+m[4], unescapeJAAS), m[5]
 			return
 		}

@@ -73,7 +73,8 @@ func (r *reader) fill() {
 		}
 		filled := placeholder.ReplaceAllStringFunc(e.Value, func(whole string) string {
 			part := placeholder.FindStringSubmatch(whole)
-			if times++; times > maxFilled || size > maxFilledBytes {
+			times++
+			if times > maxFilled || size > maxFilledBytes {
 				r.unfilled[key] = fmt.Sprintf("the file has more than %d placeholders, or their values exceed %d bytes", maxFilled, maxFilledBytes)
 				return whole
 			}

@@ -35,7 +35,8 @@ func newReader(file string, entries []properties.Entry, environ []string) *reade
 			r.unfilled[e.Key] = "continues on a line that sets a secret: remove the backslash at the end of the line"
 		}
 		before, repeated := r.values[e.Key]
-		if r.values[e.Key] = e; repeated {
+		r.values[e.Key] = e
+		if repeated {
 			r.warn("%s is also set on line %d, which is ignored", r.where(e.Key), before.Line)
 		}
 	}
@@ -139,7 +140,8 @@ func (r *reader) list(key string) []string {
 
 func splitList(s string) (items []string) {
 	for item := range strings.SplitSeq(s, ",") {
-		if item = strings.TrimSpace(item); item != "" {
+		item = strings.TrimSpace(item)
+		if item != "" {
 			items = append(items, item)
 		}
 	}

@@ -101,7 +101,8 @@ func (r *reader) authorization(c *Config) {
 		}
 	}
 	class := r.text("authorizer.class.name", "")
-	if c.Authorizer = class != ""; c.Authorizer && class != standardAuthorizer {
+	c.Authorizer = class != ""
+	if c.Authorizer && class != standardAuthorizer {
 		r.refuse("authorizer.class.name", "only %s is supported", standardAuthorizer)
 	} else if c.Authorizer && len(c.SuperUsers) == 0 {
 		r.missing("super.users", "is required with an authorizer: list the principals of all controllers and brokers, since no others may use the listener")

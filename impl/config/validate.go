@@ -97,7 +97,8 @@ func (r *reader) kafkaBroker(c *Config) {
 	var served []string
 	for _, item := range r.list(key) {
 		if name, host, _, _ := r.splitListener(item, true); !slices.Contains(c.ControllerListeners, name) {
-			if served = append(served, name); host == "0.0.0.0" {
+			served = append(served, name)
+			if host == "0.0.0.0" {
 				r.refuse(key, "%s: clients cannot connect to 0.0.0.0: set advertised.listeners", name)
 			}
 		}

@@ -197,7 +197,8 @@ func Wanted(name, value string) (want string) {
 		return ""
 	}
 	for _, d := range definitions()[Broker][name] {
-		if want = d.check(value); want == "" {
+		want = d.check(value)
+		if want == "" {
 			break
 		}
 	}

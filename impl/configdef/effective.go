@@ -113,7 +113,8 @@ func (r Rules) Describe(resource int8, name string, own Values) (effective Setti
 	if resource == Group && d.inherits == nil && d.initial != nil {
 		synonyms = append(synonyms, Setting{name, d.initial, FromDefault})
 	}
-	if effective.Source = FromDefault; synonyms != nil {
+	effective.Source = FromDefault
+	if synonyms != nil {
 		effective.Source = synonyms[0].Source
 	}
 	return effective, synonyms

@@ -19,7 +19,8 @@ func trim(s string) string { return strings.TrimFunc(s, func(r rune) bool { retu
 
 // splitList splits a list as ConfigDef.parseType does. Empty elements are kept.
 func splitList(value string) []string {
-	if value = trim(value); value == "" {
+	value = trim(value)
+	if value == "" {
 		return nil
 	}
 	all := strings.Split(value, ",")
@@ -115,14 +116,16 @@ func validPattern(pattern string) bool {
 			as = goEscape(token, depth > 0)
 		case token == "[":
 			token, as = patternClass.FindString(rest), `\w`
-			if depth++; depth == 1 {
+			depth++
+			if depth == 1 {
 				as = "["
 			}
 			if strings.HasSuffix(token, "]") {
 				as += `\]`
 			}
 		case token == "]" && depth > 0:
-			if depth--; depth > 0 {
+			depth--
+			if depth > 0 {
 				as = `\w`
 			}
 		case depth > 0:
@@ -137,11 +140,13 @@ func validPattern(pattern string) bool {
 			if token == "" || named[token] || behind && !fixedLength.MatchString(rest[len(token):]) {
 				return false
 			}
-			if named[token] = len(token) > len("(?<>") && token[2] == '<'; strings.HasSuffix(token, ")") {
+			named[token] = len(token) > len("(?<>") && token[2] == '<'
+			if strings.HasSuffix(token, ")") {
 				as = "|" // flags cannot be repeated
 			}
 		case strings.Contains("*+?{", token):
-			if token, as = patternRepeat.FindString(rest), "*"; token == "" {
+			token, as = patternRepeat.FindString(rest), "*"
+			if token == "" {
 				return false
 			}
 		}
@@ -161,7 +166,8 @@ func goEscape(token string, inClass bool) string {
 	letter, rest := token[1], token[2:]
 	switch {
 	case letter == 'Q':
-		if rest = strings.TrimSuffix(rest, `\E`); inClass || rest == "" {
+		rest = strings.TrimSuffix(rest, `\E`)
+		if inClass || rest == "" {
 			return invalid
 		}
 		return "a"

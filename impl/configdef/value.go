@@ -22,7 +22,8 @@ func (d *definition) parse(value string) (v parsed, want string) {
 	v.text = trim(value)
 	switch d.kind {
 	case Boolean:
-		if v.text = strings.ToLower(strings.ToUpper(v.text)); v.text != "true" && v.text != "false" {
+		v.text = strings.ToLower(strings.ToUpper(v.text))
+		if v.text != "true" && v.text != "false" {
 			return v, "true or false"
 		}
 	case Short, Int, Long:
@@ -38,7 +39,8 @@ func (d *definition) parse(value string) (v parsed, want string) {
 		}
 		v.text = formatDouble(v.number)
 	case List:
-		if v.list = splitList(value); d.validator == "List" || d.validator == "NonEmptyList" {
+		v.list = splitList(value)
+		if d.validator == "List" || d.validator == "NonEmptyList" {
 			v.list = distinct(v.list)
 		}
 		v.text = strings.Join(v.list, ",")
@@ -59,7 +61,8 @@ func distinct(list []string) []string {
 func (d *definition) check(value string) (want string) {
 	v, want := d.parse(value)
 	if validate := validators[d.validator]; want == "" && validate != nil && !validate(d.allowed, v) {
-		switch want = d.allowed; {
+		want = d.allowed
+		switch {
 		case strings.HasSuffix(d.validator, "List") && want == "[]":
 			want = "a list without empty elements"
 		case strings.HasSuffix(d.validator, "List"):
@@ -84,7 +87,8 @@ var validators = map[string]func(allowed string, v parsed) bool{
 	"ThrottledReplicaListValidator": func(_ string, v parsed) bool {
 		all, pairs := "", true
 		for _, e := range v.list {
-			if e = trim(e); len(all) < 2 {
+			e = trim(e)
+			if len(all) < 2 {
 				all += e
 			}
 			pairs = pairs && throttled.MatchString(e)

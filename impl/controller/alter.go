@@ -51,7 +51,8 @@ func (c *Controller) alter(ctx context.Context, q *kmsg.IncrementalAlterConfigsR
 	for i, r := range q.Resources {
 		if ch.refused[i] == duplicateResource { // reported once
 			of := resource{int8(r.ResourceType), r.ResourceName}
-			if ch.times[of]--; ch.times[of] > 0 {
+			ch.times[of]--
+			if ch.times[of] > 0 {
 				continue
 			}
 		}

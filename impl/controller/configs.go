@@ -164,7 +164,8 @@ func listed(op kmsg.IncrementalAlterConfigOp, list, given []string) []string {
 		times[e]++
 	}
 	for _, e := range given {
-		if times[e]++; times[e] == 1 {
+		times[e]++
+		if times[e] == 1 {
 			list = append(list, e)
 		}
 	}

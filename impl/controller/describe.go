@@ -56,13 +56,15 @@ func (c *Controller) describe(q *kmsg.DescribeConfigsRequest) kmsg.Response {
 			wrong = c.refuseMissing(of)
 		}
 		if wrong == nil {
-			if out.Configs = c.configs(of, q, r.ConfigNames, &left); left < 0 {
+			out.Configs = c.configs(of, q, r.ConfigNames, &left)
+			if left < 0 {
 				out.Configs, wrong = nil, tooMuch
 			}
 		}
 		// Error messages count toward the limit too. The response ends with the first resource that exceeds the
 		// limit.
-		if out.ErrorCode, out.ErrorMessage = wrong.fields(); full {
+		out.ErrorCode, out.ErrorMessage = wrong.fields()
+		if full {
 			out.ErrorMessage = nil
 		} else if out.ErrorMessage != nil {
 			left -= len(*out.ErrorMessage)
@@ -120,7 +122,8 @@ func (c *Controller) configs(of resource, q *kmsg.DescribeConfigsRequest, names 
 		hasDefaults = c.image.Topic(of.name) != nil
 	}
 	if rules.Releases != 0 && hasDefaults {
-		if defined = rules.Keys(of.kind, own); len(names) == 0 {
+		defined = rules.Keys(of.kind, own)
+		if len(names) == 0 {
 			names = nil
 		}
 	}
@@ -152,7 +155,8 @@ func (c *Controller) configs(of resource, q *kmsg.DescribeConfigsRequest, names 
 			Name: name, Source: kmsg.ConfigSource(effective.Source), IsSensitive: configdef.Sensitive(of.kind, name), ConfigType: kmsg.ConfigType(configdef.TypeOf(of.kind, name)),
 		}
 		shown := func(s configdef.Setting) *string {
-			if *left -= perConfig + len(s.Name); s.Value != nil {
+			*left -= perConfig + len(s.Name)
+			if s.Value != nil {
 				*left -= len(*s.Value)
 			}
 			if r.IsSensitive {

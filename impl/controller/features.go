@@ -169,7 +169,8 @@ func (c *Controller) kraftVersion() int16 {
 func (c *Controller) checkUpdate(version int16, u kmsg.UpdateFeaturesRequestFeatureUpdate, levels map[string]int16) *refusal {
 	was, to := c.levels()[u.Feature], u.MaxVersionLevel
 	if version == 0 {
-		if u.UpgradeType = upgrade; u.AllowDowngrade && to < was {
+		u.UpgradeType = upgrade
+		if u.AllowDowngrade && to < was {
 			u.UpgradeType = 2 // a safe downgrade
 		}
 	}

@@ -33,8 +33,10 @@ func (c *Controller) alterPartition(ctx context.Context, q *kmsg.AlterPartitionR
 // stateFor is like [pipeline.state]. If isrs is not nil, the image may lack earlier changes to the ISRs of other
 // partitions. changed is the value of [run].isrs after the decision.
 func (p *pipeline) stateFor(isrs []image.PartitionID) (r *run, changed image.PartitionSet) {
-	if r = p.latest; isrs == nil || !p.overlaps(r, isrs) {
-		if r = p.state(); isrs == nil || reassigns(r.image) {
+	r = p.latest
+	if isrs == nil || !p.overlaps(r, isrs) {
+		r = p.state()
+		if isrs == nil || reassigns(r.image) {
 			return r, nil
 		}
 		r.isrs = image.PartitionSet{}

@@ -56,7 +56,8 @@ func (b *configBatch) all(r resource) map[string]string {
 // updateKeys changes keys in place, and returns the map. A nil value deletes its key.
 func updateKeys(keys map[string]string, values map[string]*string) map[string]string {
 	for name, v := range values {
-		if delete(keys, name); v != nil {
+		delete(keys, name)
+		if v != nil {
 			keys[name] = *v
 		}
 	}

@@ -103,7 +103,8 @@ func (c *Controller) fenceExpired(t *term) (err error) {
 			}
 			records := brokers.Fence(m, id, e)
 			// With many partitions that takes long enough for a heartbeat to arrive.
-			if f.id, due = id, e.Sessions.Expired(m.Brokers[id], time.Now()); !due {
+			f.id, due = id, e.Sessions.Expired(m.Brokers[id], time.Now())
+			if !due {
 				return nil
 			}
 			return c.batches(records)

@@ -21,7 +21,8 @@ type subjects struct {
 }
 
 func (s *subjects) add(format string, args ...any) {
-	if s.count++; s.count <= auditNames {
+	s.count++
+	if s.count <= auditNames {
 		s.names = append(s.names, clip(fmt.Sprintf(format, args...)))
 	}
 }

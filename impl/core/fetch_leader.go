@@ -66,7 +66,8 @@ func (r *Replica) handleFetchRequest(in *Input) {
 // the records from the fetch offset up to readTo, which is 0 if there are none. An invalid fetch does not count as
 // progress (KAFKA-13141). (KafkaRaftClient.tryCompleteFetchRequest)
 func (r *Replica) fetchRequest(m *Message) (answer Message, readTo Offset) {
-	if answer = r.validateFetch(m); !answer.continuesLog() {
+	answer = r.validateFetch(m)
+	if !answer.continuesLog() {
 		return answer, 0
 	}
 	r.lead.follow(r, m.From, m.Offset)
@@ -88,7 +89,8 @@ func (r *Replica) fetchRequest(m *Message) (answer Message, readTo Offset) {
 // validateFetch returns the response to a fetch, without records.
 func (r *Replica) validateFetch(m *Message) (answer Message) {
 	answer = Message{HighWatermark: UnknownOffset, Diverging: NoEpochEnd}
-	if answer.Error = r.checkFetchRequest(m); answer.Error != None {
+	answer.Error = r.checkFetchRequest(m)
+	if answer.Error != None {
 		return answer
 	}
 	if r.log.belowLog(m.Offset, m.LastEpoch) {
@@ -156,7 +158,8 @@ func (r *Replica) wakeParked() {
 	kept := 0
 	for i := range r.parked {
 		f := &r.parked[i]
-		if f.hasten(r); r.now >= f.deadline {
+		f.hasten(r)
+		if r.now >= f.deadline {
 			r.completeFetch(f)
 			continue
 		}

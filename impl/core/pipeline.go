@@ -129,13 +129,15 @@ func (r *Replica) answerPipelined(p *pipeline) {
 	p.deadline = r.now + min(m.MaxWait, r.cfg.MaxFetchWait)
 	answer, readTo := r.validateFetch(m), Offset(0)
 	answer.Offset, answer.LastEpoch = m.Offset, m.LastEpoch
-	if answer.Window = r.cfg.FetchWindow; p.closing {
+	answer.Window = r.cfg.FetchWindow
+	if p.closing {
 		answer.Window = 1
 	}
 	if answer.continuesLog() { // otherwise the log start has passed the fetch position
 		p.next = max(p.next, m.Offset)
 		answer.Offset, answer.LastEpoch, p.sentHW = p.next, r.log.epochBefore(p.next), r.hw
-		if p.serving = p.next < r.log.end; p.serving {
+		p.serving = p.next < r.log.end
+		if p.serving {
 			readTo = r.log.end
 		}
 	}
@@ -195,7 +197,8 @@ func (r *Replica) keepWindow(sent *peer, m *Message) {
 		return
 	}
 	p := r.peer(sent.id)
-	if p.window = min(m.Window, MaxFetchWindow); sent.queued > 0 {
+	p.window = min(m.Window, MaxFetchWindow)
+	if sent.queued > 0 {
 		p.busy, p.queued, p.offset = true, sent.queued-1, UnknownOffset
 		p.correlation, p.deadline = (sent.correlation+1)&math.MaxInt32, r.now+r.cfg.RequestTimeout
 	}

@@ -130,7 +130,8 @@ func (r *Replica) request(action string, p *peer, m *Message) {
 	default:
 		p.busy, p.kind, p.correlation = true, m.Kind, r.correlation
 		p.sent, p.deadline = r.now, r.now+r.cfg.RequestTimeout
-		if p.preVote, p.read, p.offset = m.PreVote, m.Read, m.Offset; m.Pipelined {
+		p.preVote, p.read, p.offset = m.PreVote, m.Read, m.Offset
+		if m.Pipelined {
 			p.offset = UnknownOffset
 		} else {
 			p.window = 0

@@ -31,7 +31,8 @@ func (p *lastResponse) acknowledge(now Ticks, offset Offset) {
 	if p.end == 0 {
 		return
 	}
-	if p.trip = now - p.at; offset < p.end { // the response was lost or limited by MaxBytes
+	p.trip = now - p.at
+	if offset < p.end { // the response was lost or limited by MaxBytes
 		p.trip = 0
 	}
 	p.end = 0
@@ -60,7 +61,8 @@ func (r *Replica) expectWriters(n Offset) {
 // countWriters is called when n records have been appended.
 func (r *Replica) countWriters(n int64) {
 	w := &r.lead.returns
-	if w.all += n; r.now < w.until {
+	w.all += n
+	if r.now < w.until {
 		w.prompt += n
 	}
 	if r.now >= w.halved+2*r.lead.latency.get() {

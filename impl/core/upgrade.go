@@ -43,7 +43,8 @@ func (r *Replica) upgradedVoters(described []Voter) ([]Voter, Result) {
 	}
 	var set []Voter
 	for i, key := range r.voters {
-		if key.Directory = r.lead.voters[i].directory; i == r.self {
+		key.Directory = r.lead.voters[i].directory
+		if i == r.self {
 			key.Directory = r.cfg.Directory
 		}
 		at := slices.IndexFunc(described, func(v Voter) bool { return v.Key.ID == key.ID })

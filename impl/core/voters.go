@@ -212,7 +212,8 @@ func (r *Replica) useVoters() {
 		}
 	}
 	r.peers = peers
-	if r.self = voterIndex(r.voters, r.key()); r.hasFloor() {
+	r.self = voterIndex(r.voters, r.key())
+	if r.hasFloor() {
 		r.self = -1 // the lost records may have changed the voters
 	}
 }

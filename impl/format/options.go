@@ -131,14 +131,16 @@ func (p *Plan) quorum() error {
 func (p *Plan) versions() error {
 	o := &p.o
 	level, ok := o.Features[metadata.VersionFeature]
-	if p.version = metadata.LatestProduction; o.Unstable {
+	p.version = metadata.LatestProduction
+	if o.Unstable {
 		p.version = metadata.LatestTesting
 	}
 	switch {
 	case ok && o.Release != "":
 		return fmt.Errorf("-release-version and -feature %s are mutually exclusive", metadata.VersionFeature)
 	case ok:
-		if p.version = metadata.Version(level); !p.version.Known() {
+		p.version = metadata.Version(level)
+		if !p.version.Known() {
 			return fmt.Errorf("-feature %s=%d: want %d to %d; a later level of Kafka needs a newer kraftd",
 				metadata.VersionFeature, level, metadata.MinVersion, metadata.MaxVersion)
 		}

@@ -82,7 +82,8 @@ func ParseEndpoint(name, addr string) (log.VoterEndpoint, error) {
 func ParseFeature(s string) (name string, level int16, err error) {
 	name, number, ok := strings.Cut(s, "=")
 	n, err := strconv.ParseInt(strings.TrimSpace(number), 10, 64)
-	if name = strings.TrimSpace(name); !ok || err != nil || name == "" || n < math.MinInt16 || n > math.MaxInt16 {
+	name = strings.TrimSpace(name)
+	if !ok || err != nil || name == "" || n < math.MinInt16 || n > math.MaxInt16 {
 		return "", 0, fmt.Errorf("%q is not name=level", s)
 	}
 	return name, int16(n), nil
@@ -122,7 +123,8 @@ func parseCredential(s string) (c metadata.ScramCredential, err error) {
 	values := map[string]string{}
 	for item := range strings.SplitSeq(list, ",") {
 		key, value, ok := strings.Cut(item, "=")
-		if key = strings.TrimSpace(key); !ok || !slices.Contains([]string{keyName, keyPassword, keySalted, keySalt, keyIterations}, key) {
+		key = strings.TrimSpace(key)
+		if !ok || !slices.Contains([]string{keyName, keyPassword, keySalted, keySalt, keyIterations}, key) {
 			return c, errors.New("want name=, password= or saltedpassword=, salt=, iterations=, separated by commas, and no comma in a value")
 		}
 		if _, twice := values[key]; twice {

@@ -23,7 +23,8 @@ func (m *Image) Digest() (digest uint64, size int64) {
 	var encoded []byte
 	// The hashes of the entities are added, so their order does not matter.
 	add := func(r records.Record) bool {
-		if r = records.Canonical(r); r == nil {
+		r = records.Canonical(r)
+		if r == nil {
 			return true
 		}
 		encoded = records.Append(encoded[:0], r, versionOf(r, version))

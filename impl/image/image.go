@@ -295,9 +295,11 @@ func (m *Image) All() iter.Seq[records.Record] {
 		}
 		more := true
 		m.topics.Scan(func(t *records.TopicRecord) bool {
-			if more = yield(t); more {
+			more = yield(t)
+			if more {
 				for p := range m.PartitionsOf(t.TopicID) {
-					if more = yield(p); !more {
+					more = yield(p)
+					if !more {
 						break
 					}
 				}

@@ -117,7 +117,8 @@ func (s *pageSets) all(key int32) iter.Seq[uint64] {
 func (m *Image) reindexConditions(g *page, was, is uint8) {
 	for c := range conditions {
 		if step := int8(is>>c&1) - int8(was>>c&1); step != 0 {
-			if g.meeting[c] += step; g.meeting[c] == 0 || g.meeting[c] == step {
+			g.meeting[c] += step
+			if g.meeting[c] == 0 || g.meeting[c] == step {
 				m.byCondition.set(int32(c), g.number, step > 0)
 			}
 		}
@@ -217,7 +218,8 @@ func (m *Image) matching(pages iter.Seq[uint64], matches func(*page, *partition)
 			return true
 		}
 		for number := range pages {
-			if numbers = append(numbers, number); len(numbers) == prefetched && !visit() {
+			numbers = append(numbers, number)
+			if len(numbers) == prefetched && !visit() {
 				return
 			}
 		}

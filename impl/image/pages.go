@@ -153,8 +153,10 @@ func (t *pageTable) set(number uint64, g *page, owner *int) {
 		*group = clone(*group)
 		(*group).owner = owner
 	}
-	if (*group).pages[number%groupSize] = g; g == nil && (*group).pages == [groupSize]*page{} {
-		if *group = nil; volume.groups == (pageVolume{}).groups {
+	(*group).pages[number%groupSize] = g
+	if g == nil && (*group).pages == [groupSize]*page{} {
+		*group = nil
+		if volume.groups == (pageVolume{}).groups {
 			t.volumes.Delete(number / volumeSize)
 		}
 	}

@@ -19,7 +19,8 @@ func (m *Image) Replay(r records.Record, offset int64) error {
 	}
 	switch r := r.(type) {
 	case *records.FeatureLevelRecord:
-		if m.Features[r.Name] = r.FeatureLevel; r.FeatureLevel == 0 {
+		m.Features[r.Name] = r.FeatureLevel
+		if r.FeatureLevel == 0 {
 			delete(m.Features, r.Name)
 		}
 	case *records.RegisterControllerRecord:
@@ -113,7 +114,8 @@ func (m *Image) setBroker(id int32, b *Broker) {
 	}
 	m.countRelease(m.Brokers[id], -1)
 	m.countRelease(b, 1)
-	if m.Brokers[id], m.brokers = b, newRevision(); b == nil {
+	m.Brokers[id], m.brokers = b, newRevision()
+	if b == nil {
 		delete(m.Brokers, id)
 	}
 }

@@ -91,7 +91,8 @@ func (a *accessControl) apply(d config.Dynamic, log *slog.Logger) {
 	a.maxConnections = with.MaxConnections
 	changed, failure := !equalDynamic(d, a.current), ""
 	if err = errors.Join(err, unresolved); err != nil {
-		if failure = err.Error(); failure != a.failure {
+		failure = err.Error()
+		if failure != a.failure {
 			log.Error("cannot apply all access settings: retrying", "error", err)
 		}
 	} else if changed || a.failure != "" {
@@ -143,7 +144,8 @@ func (a *accessControl) load(log *slog.Logger) (restores bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	if a.apply(saved, log); fromCopy {
+	a.apply(saved, log)
+	if fromCopy {
 		a.logRestored(log)
 	}
 	return fromCopy, nil
@@ -177,7 +179,8 @@ func (a *accessControl) follow(n *node.Node, c *controller.Controller, log *slog
 		}
 		if replayed >= 0 && s.Applied >= replayed && s.Applied != seen {
 			var now config.Dynamic
-			if now.Node, now.Cluster = c.NodeConfigs(); seen < 0 || !equalDynamic(now, all) {
+			now.Node, now.Cluster = c.NodeConfigs()
+			if seen < 0 || !equalDynamic(now, all) {
 				a.logIneffective(changedKeys(all, now), log)
 				all, d = now, a.file.Applied(now)
 			}

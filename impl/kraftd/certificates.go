@@ -79,7 +79,8 @@ func (w *certificateWatch) check(now time.Time) {
 		w.log.Info("the certificates were renewed")
 	}
 	known := first.Equal(w.warned) && expired == w.expired && now.Sub(w.warnedAt) < certificateReminder
-	if w.expired = expired; known || left > ssl.ExpiryNotice {
+	w.expired = expired
+	if known || left > ssl.ExpiryNotice {
 		return
 	}
 	w.warned, w.warnedAt = first, now

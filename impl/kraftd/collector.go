@@ -19,7 +19,8 @@ const (
 func limitGarbage(large uint64, every time.Duration, stop <-chan struct{}) {
 	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
 	for os.Getenv("GOGC") == "" {
-		if metrics.Read(live); live[0].Value.Uint64() >= large {
+		metrics.Read(live)
+		if live[0].Value.Uint64() >= large {
 			debug.SetGCPercent(largeHeapPercent)
 			return
 		}

@@ -49,7 +49,8 @@ func (o *options) use(c *config.Config) error {
 	if err := o.readTraceKey("quorate.trace.key.file", c.Quorate.TraceKeyFile); err != nil {
 		return err
 	}
-	if o.formatMode = cmp.Or(c.Quorate.Format, config.FormatNever); c.Quorate.Format == "" && c.File == config.Environment {
+	o.formatMode = cmp.Or(c.Quorate.Format, config.FormatNever)
+	if c.Quorate.Format == "" && c.File == config.Environment {
 		o.formatMode = config.FormatAuto
 	}
 	if o.formatMode != config.FormatNever || c.File == config.Environment {

@@ -29,7 +29,8 @@ func (o *options) claim(log *slog.Logger) error {
 		}
 		d, err = o.decide(dirs) // decide again, since another process may have changed the directories before they were locked
 	}
-	if o.recordStart(d, err); err != nil {
+	o.recordStart(d, err)
+	if err != nil {
 		return err
 	}
 	return o.prepare(d, log)

@@ -150,7 +150,8 @@ var (
 
 // resolve validates the flags and fills in the options.
 func (f *startFlags) resolve(flags *pflag.FlagSet) error {
-	switch f.json = f.logFormat == "json"; {
+	f.json = f.logFormat == "json"
+	switch {
 	case !f.json && f.logFormat != "text":
 		return fmt.Errorf("-log-format %q: want text or json", f.logFormat)
 	case !slices.Contains(logLevels, f.logLevel) || f.level.UnmarshalText([]byte(f.logLevel)) != nil:

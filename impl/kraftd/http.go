@@ -27,7 +27,8 @@ type httpServer struct {
 }
 
 func (s *httpServer) show(h http.Handler) (err error) {
-	if s.handler.Store(&h); s.addr == "" || s.listener != nil {
+	s.handler.Store(&h)
+	if s.addr == "" || s.listener != nil {
 		return nil
 	}
 	listener, err := s.host.Listen(s.addr)

@@ -89,7 +89,8 @@ func (o *options) run(log *slog.Logger, signals <-chan os.Signal, stdout io.Writ
 		o.node.StandbyAPIs = new(controller.Controller).APIs()
 	}
 	s := supervisor.New(&o.node, p, o.directories()...)
-	if p.supervisor = s; o.file != nil {
+	p.supervisor = s
+	if o.file != nil {
 		o.file.Host = o.node.Host
 	}
 	p.configured = o.node

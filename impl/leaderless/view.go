@@ -299,7 +299,8 @@ func (v *View) cause(cause, key, head string, found []finding) Cause {
 		if i < 0 || t.kind == Nameless && (cause == "address-moved" || cause == "no-voters") {
 			continue
 		}
-		if c.Name = t.name; t.kind != Nameless {
+		c.Name = t.name
+		if t.kind != Nameless {
 			c.Peer = found[i].peer.Key.ID
 		}
 		break

@@ -147,7 +147,8 @@ func (l *Log) lastToRead(s, first, maxBytes int, upTo int64) int {
 func (l *Log) BytesFrom(offset int64) (bytes int64) {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
-	if offset = max(offset, l.start.offset); offset >= l.end {
+	offset = max(offset, l.start.offset)
+	if offset >= l.end {
 		return 0
 	}
 	from := l.segments[l.segmentOf(offset):]

@@ -250,7 +250,8 @@ func (r *votersReader) text() string {
 func (r *votersReader) tags() {
 	for range r.uvarint() {
 		r.uvarint()
-		if r.take(r.uvarint()); r.short {
+		r.take(r.uvarint())
+		if r.short {
 			return
 		}
 	}

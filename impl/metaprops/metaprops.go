@@ -129,7 +129,8 @@ func Decode(content []byte) (Properties, error) {
 	} else if p.Version > 0 {
 		return Properties{}, fmt.Errorf("%s is missing", key)
 	}
-	if p.ClusterID = values[keyCluster]; p.ClusterID == "" {
+	p.ClusterID = values[keyCluster]
+	if p.ClusterID == "" {
 		if _, stated := values[keyCluster]; stated || p.Version == 1 {
 			return Properties{}, fmt.Errorf("%s is missing or empty", keyCluster)
 		}

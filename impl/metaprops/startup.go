@@ -96,7 +96,8 @@ func (s Set) Decide(o Start, newID func() DirectoryID) (Decision, error) {
 	if d.ClusterID == "" && o.Snapshot != "" {
 		d.ClusterID, d.Row = o.Snapshot, "18, 21"
 	}
-	if d.DropLog = d.ClusterID == "" && o.HasLog && !o.KeepLog; d.DropLog {
+	d.DropLog = d.ClusterID == "" && o.HasLog && !o.KeepLog
+	if d.DropLog {
 		d.Row = "18"
 	}
 	for i, dir := range slices.Backward(s.Dirs) {

@@ -219,7 +219,8 @@ func (t *Tracker) Ready() (reason string) {
 // Alive returns "" if the node's event loop is running, which means that its last step is no older than limit.
 // Otherwise it returns the reason. Every replica steps at least whenever one of its timers expires.
 func (t *Tracker) Alive(limit time.Duration) (reason string) {
-	if reason = t.stuck(limit); reason == "" {
+	reason = t.stuck(limit)
+	if reason == "" {
 		return ""
 	}
 	if w, _ := t.askNetwork(); w.Impairment != "" {

@@ -203,7 +203,8 @@ func (a *applier) apply() error {
 		applied := Batch{Base: b.Base, End: b.End, Epoch: b.Epoch, Timestamp: b.Timestamp}
 		if !b.Control {
 			batch, err := batchOf(b, a.records[:0])
-			if a.records = batch.Records; err != nil {
+			a.records = batch.Records
+			if err != nil {
 				return err
 			}
 			if !grouped {
@@ -311,7 +312,8 @@ func (a *applier) notifyLeader(s *loop.State) {
 	if l == a.leadership || l.Self && a.applied.Load() <= int64(s.EpochStart) {
 		return
 	}
-	if a.leadership = l; l.Self {
+	a.leadership = l
+	if l.Self {
 		a.n.recordCall(calls.Event{Action: calls.Lead, Epoch: l.Epoch})
 	}
 	// LeaderChange returns no error, but it may panic.

@@ -44,11 +44,13 @@ func (n *Node) ProposeAll(ctx context.Context, epoch int32, batches iter.Seq[[][
 	sequence := new(loop.Sequence)
 	for records := range batches {
 		var op *loop.Op
-		if op, failure = n.loop.NewAppend(epoch, records, sequence); failure != nil {
+		op, failure = n.loop.NewAppend(epoch, records, sequence)
+		if failure != nil {
 			break
 		}
 		n.recordPropose(records) // the caller gets no result for a single batch, so none is recorded
-		if failure = n.loop.Submit(ctx, op); failure != nil {
+		failure = n.loop.Submit(ctx, op)
+		if failure != nil {
 			break
 		}
 		pending = append(pending, op)

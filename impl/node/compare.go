@@ -69,7 +69,8 @@ func (c *comparer) compare(peer core.ReplicaID, theirs []copies.Digest) {
 		if c.differs == nil {
 			c.differs = map[core.ReplicaID]verdict{}
 		}
-		if delete(c.differs, peer); theirs[i] != own && len(c.differs) < keptDigests {
+		delete(c.differs, peer)
+		if theirs[i] != own && len(c.differs) < keptDigests {
 			c.differs[peer] = verdict{own.Offset & (1<<versionShift - 1), time.Now()}
 		}
 		return

@@ -298,7 +298,8 @@ func (c *Config) core(incarnation int32) core.Config {
 	}
 	k.PreVote = !c.DisablePreVote
 	k.ReturnReads = k.ReturnReads || len(c.NoOp) > 0
-	if k.FetchWindow = core.MaxFetchWindow; c.DisablePipelining {
+	k.FetchWindow = core.MaxFetchWindow
+	if c.DisablePipelining {
 		k.FetchWindow = 0
 	}
 	if k.Seed == 0 {

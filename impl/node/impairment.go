@@ -122,11 +122,13 @@ func (n *Node) watchDisk() {
 	var lastHandOver time.Time
 	for range n.group.Every(limit / diskChecks) {
 		shortage := n.noteShortage()
-		if seenShort++; shortage == "" {
+		seenShort++
+		if shortage == "" {
 			seenShort = 0
 		}
 		oldest, pending := n.disk.Oldest()
-		if seen++; !pending || oldest != last {
+		seen++
+		if !pending || oldest != last {
 			last, seen = oldest, 0
 		}
 		text, gap := slowFlushes(n.disk.Flushes(), limit), fullHandOverGap*limit
@@ -185,7 +187,8 @@ func (n *Node) noteShortage() (cause string) {
 		err = failed // without clients, the node may never need another file
 	}
 	var full, descriptors string
-	if cause = ShortageCause(err); cause == CauseDiskFull {
+	cause = ShortageCause(err)
+	if cause == CauseDiskFull {
 		full = fmt.Sprintf("the node waits for space on its disk: %v", err)
 	} else if err != nil {
 		descriptors = fmt.Sprintf("the node waits for file descriptors: %v", err)

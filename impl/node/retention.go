@@ -86,7 +86,8 @@ func (n *Node) cleaner() {
 			timer.Reset(n.cfg.RetentionCheck)
 			continue
 		}
-		if held++; held == 8 {
+		held++
+		if held == 8 {
 			n.group.Log().Info("retaining more log and postponing snapshots until a replica has caught up", "node", int(n.cfg.ID), "replica", int(d.HeldFor))
 		}
 		timer.Reset(heldCheck)

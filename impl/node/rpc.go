@@ -54,7 +54,8 @@ func (n *Node) callLeader(ctx context.Context, ask exchange, request []byte) ([]
 		lifetime, cancel := context.WithCancel(n.group.Ctx)
 		stop := context.AfterFunc(ctx, cancel)
 		opened, err := n.dial(lifetime, addr, n.requestTimeout())
-		if stop(); err != nil {
+		stop()
+		if err != nil {
 			cancel()
 			return nil, &OpError{Leader: leader, Cause: err}
 		}
@@ -111,7 +112,8 @@ func (p *connPool) take(addr string) *pooledConn {
 	defer p.mu.Unlock()
 	for len(p.idle) > 0 {
 		c := p.idle[len(p.idle)-1]
-		if p.idle = p.idle[:len(p.idle)-1]; c.addr == addr {
+		p.idle = p.idle[:len(p.idle)-1]
+		if c.addr == addr {
 			return c
 		}
 		c.close()

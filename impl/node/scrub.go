@@ -62,7 +62,8 @@ func (n *Node) scrub() {
 // checkSent checks a snapshot that a replica has begun to fetch again, perhaps because it was corrupt.
 func (n *Node) checkSent(id core.SnapshotID) {
 	if err := n.checkSnapshot(n.group.Ctx, stored(id)); isCorrupt(err) {
-		if n.foundDamage(err); !n.cfg.Repair {
+		n.foundDamage(err)
+		if !n.cfg.Repair {
 			n.group.Fail(err) // as for a damaged batch: another voter then sends its snapshot
 		}
 	}

@@ -20,7 +20,8 @@ import (
 func (n *Node) Snapshot(ctx context.Context) (end int64, err error) {
 	earlier := n.applier.failed.Load()
 	for applied := n.State().Applied; err == nil; err = n.pause(ctx) {
-		if end = int64(n.State().Snapshot.End); end >= applied {
+		end = int64(n.State().Snapshot.End)
+		if end >= applied {
 			break
 		}
 		if f := n.applier.failed.Load(); f != nil && f != earlier {

@@ -134,7 +134,8 @@ func (s *Standby) Close() {
 	const grace, check = 250 * time.Millisecond, 5 * time.Millisecond
 	s.sockets.close()
 	for waited := time.Duration(0); s.server != nil && waited < grace; waited += check {
-		if time.Sleep(check); s.server.Stats().Connections == 0 {
+		time.Sleep(check)
+		if s.server.Stats().Connections == 0 {
 			break
 		}
 	}

@@ -60,7 +60,8 @@ func (n *Node) describeStaticVoters() ([]core.Voter, error) {
 		asking.Go(func() {
 			var code core.ErrorCode
 			var why string
-			if voters[i], code, why = n.probeVoter(voters[i]); code != core.None {
+			voters[i], code, why = n.probeVoter(voters[i])
+			if code != core.None {
 				errs[i] = &OpError{Code: code, Leader: n.cfg.ID, Reason: fmt.Sprintf("every voter must be running and support kraft.version 1, but voter %d failed the check: %s", v.ID, why)}
 			}
 		})

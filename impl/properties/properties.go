@@ -56,7 +56,8 @@ func Parse(text []byte) ([]Entry, error) {
 			to  *string
 		}{{key, &e.Key}, {value, &e.Value}} {
 			var bad string
-			if *part.to, bad = unescape(part.raw); bad != "" {
+			*part.to, bad = unescape(part.raw)
+			if bad != "" {
 				return nil, &Error{number, e.Key, fmt.Sprintf("%q is not a valid \\u escape: want four hexadecimal digits", bad)}
 			}
 		}

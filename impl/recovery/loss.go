@@ -176,7 +176,8 @@ func summarize(m *image.Image) summary {
 		case *records.ClientQuotaRecord:
 			name = "quota " + r.Key + " of"
 			for _, e := range r.Entity {
-				if name += " " + e.EntityType; e.EntityName != nil {
+				name += " " + e.EntityType
+				if e.EntityName != nil {
 					name += fmt.Sprintf(" %q", *e.EntityName)
 				}
 			}

@@ -139,7 +139,8 @@ func (h *healer) download(ctx context.Context, a *answer, id snapshot.ID, withSn
 // one record longer at both ends, since only an overlap shows that two parts belong to one log.
 func missing(theirs, own []copies.Span, from int64) (ranges []copies.Span) {
 	add := func(base, end int64) {
-		if base = max(base, from); base >= end {
+		base = max(base, from)
+		if base >= end {
 			return
 		}
 		if epochAt(theirs, base-1) >= 0 {

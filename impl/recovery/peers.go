@@ -223,7 +223,8 @@ func (s damagedSource) Report(context.Context) (copies.Report, error) {
 func (s damagedSource) Batches(_ context.Context, from int64) (raw []byte, err error) {
 	var batches []batch // the peer reports an empty answer
 	for b, size := s.own.batchAt(from), int32(0); b.segment != nil; b = s.own.batchAt(b.end) {
-		if size += b.size; size > copies.ChunkBytes && len(batches) > 0 {
+		size += b.size
+		if size > copies.ChunkBytes && len(batches) > 0 {
 			break
 		}
 		batches = append(batches, b)

@@ -86,7 +86,8 @@ func (p *planner) checkRunning() error {
 			if !a.Running || foreign || recovered {
 				continue
 			}
-			if running[nodes[addrs[i]]] = true; nodes[addrs[i]] == unknownNode {
+			running[nodes[addrs[i]]] = true
+			if nodes[addrs[i]] == unknownNode {
 				unnamed++
 			}
 			leader, evidence = leader || a.Leads, append(evidence, addrs[i]+" "+a.Text)

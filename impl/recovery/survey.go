@@ -67,7 +67,8 @@ func newSurvey(fsys fs.FS, copies, logDirs []string) (*Survey, error) {
 		}
 	}
 	s.Partitions = len(c.partitions)
-	if s.compareDisks(c, best, owners); len(s.Stray)+len(s.Missing) > 0 {
+	s.compareDisks(c, best, owners)
+	if len(s.Stray)+len(s.Missing) > 0 {
 		// A broker whose own copy lags has not applied the latest changes. Replaying all copies is slow.
 		c.replay(slices.DeleteFunc(slices.Clone(c.replicas), func(r *replica) bool { return r == best }))
 		s.compareDisks(c, best, owners)

@@ -106,7 +106,8 @@ func (n *Node) Lags(ctx context.Context) ([]Lag, error) {
 	committed, voters := int64(n.node.State().HighWatermark), n.Status().Voters
 	lags := make([]Lag, len(voters))
 	for i, p := range n.askProgress(ctx, voters) {
-		if lags[i] = (Lag{voters[i], max(0, committed-p.Applied), p.Trouble, p.err}); p.err != nil {
+		lags[i] = (Lag{voters[i], max(0, committed-p.Applied), p.Trouble, p.err})
+		if p.err != nil {
 			lags[i].Records = -1
 		}
 	}

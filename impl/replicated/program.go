@@ -32,7 +32,8 @@ type program struct {
 
 func (p *program) Configure(previous *node.Node) (node.Config, recovery.HealOptions, error) {
 	n, cfg := p.n, p.n.cfg
-	if p.previous = previous; previous != nil && previous.Resume() == nil {
+	p.previous = previous
+	if previous != nil && previous.Resume() == nil {
 		return cfg, recovery.HealOptions{}, previous.Err() // the machine has failed halfway
 	}
 	if p.cfg.Restore != "" {

@@ -47,7 +47,8 @@ func (n *Node) removeFormerSelf(ctx context.Context) (joins bool, err error) {
 	}
 	fsys := fileSystem(&n.cfg)
 	v, listed := n.node.State().VoterSet.Find(n.cfg.ID)
-	if joins = listed && slices.Contains(ids, v.Key.Directory.String()); joins {
+	joins = listed && slices.Contains(ids, v.Key.Directory.String())
+	if joins {
 		if err := fs.WriteFile(fsys, path.Join(n.cfg.Dir, joiningFile), nil); err != nil {
 			return false, err
 		}

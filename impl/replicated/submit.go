@@ -181,7 +181,8 @@ func (s *stream) end(e *entry) {
 		return
 	}
 	if w := e.watch; w != nil {
-		if w.waiting--; w.waiting == 0 {
+		w.waiting--
+		if w.waiting == 0 {
 			w.ctx.lend(e.ctx)
 			w.stop()
 			w.ctx.giveBack()
@@ -189,7 +190,8 @@ func (s *stream) end(e *entry) {
 		}
 	}
 	if b := e.batch; b != nil {
-		if b.waiting--; b.waiting == 0 {
+		b.waiting--
+		if b.waiting == 0 {
 			b.cancel()
 		}
 	} else {

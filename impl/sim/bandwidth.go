@@ -50,7 +50,8 @@ func (k *knobs) transit(bytes int) Time {
 // transmit schedules the next part of a response: a report that it is arriving, or its end.
 func (c *cluster) transmit(f *flight, after Time) {
 	part := min(f.left, Time(min(c.knobs.core.FetchTimeout, c.knobs.core.RequestTimeout))*millisecond/4)
-	if f.left -= part; f.left > 0 {
+	f.left -= part
+	if f.left > 0 {
 		c.after(after+part, item{kind: responseArriving, flight: f})
 	} else {
 		c.after(after+part, item{kind: responseArrives, flight: f})

@@ -120,7 +120,8 @@ func (c *cluster) flip(n *node, r *rng) {
 	}
 	left := 1 + r.below(5)
 	n.disk.FailRead(func(int, string) fs.Fault {
-		if left--; left != 0 {
+		left--
+		if left != 0 {
 			return fs.None
 		}
 		n.faultFired, n.faultKind, n.killed = true, fs.BitFlip, true

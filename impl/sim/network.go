@@ -159,7 +159,8 @@ func (n *node) SendRequest(peer core.ReplicaID, correlation int32, m *core.Messa
 		c.stats.Duplicated++
 		c.after(c.delay(r)+r.between(0, c.knobs.slowMax), item{kind: requestArrives, flight: &late})
 	}
-	if cn.broken[0] = cn.broken[0] || c.lost(cn, n, cn.to); !cn.broken[0] {
+	cn.broken[0] = cn.broken[0] || c.lost(cn, n, cn.to)
+	if !cn.broken[0] {
 		cn.arrives[0] = max(cn.arrives[0], c.now+c.delay(r))
 		c.at(cn.arrives[0], item{kind: requestArrives, flight: f})
 	}
@@ -201,7 +202,8 @@ func (n *node) SendResponse(id core.ConnID, correlation int32, m *core.Message) 
 	}
 	c, cn := n.c, n.c.conns[id]
 	n.catchUp.Response(n.ticks(c.now), cn.from.id, m)
-	if cn.broken[1] = cn.broken[1] || !cn.open || c.lost(cn, n, cn.from); cn.broken[1] {
+	cn.broken[1] = cn.broken[1] || !cn.open || c.lost(cn, n, cn.from)
+	if cn.broken[1] {
 		return nil
 	}
 	f := &flight{conn: cn, correlation: correlation, message: *m}

@@ -116,13 +116,15 @@ func (s *shrinker) size() {
 	}
 	for n := 1; n < voters; n++ {
 		c := s.best
-		if c.Voters = n; s.try(c) {
+		c.Voters = n
+		if s.try(c) {
 			break
 		}
 	}
 	for n := 1; n < clients; n *= 2 {
 		c := s.best
-		if c.Clients = n; s.try(c) {
+		c.Clients = n
+		if s.try(c) {
 			break
 		}
 	}

@@ -95,7 +95,8 @@ func (c *cluster) changeVoters() error {
 		leaders := 0 // a deposed leader may still consider itself the leader
 		for _, other := range c.nodes {
 			if other.up && other.core.State().Role == core.Leader {
-				if leaders++; r.below(leaders) == 0 {
+				leaders++
+				if r.below(leaders) == 0 {
 					n = other
 				}
 			}

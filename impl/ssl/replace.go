@@ -32,7 +32,8 @@ func (t *TLS) Replace(r Replacement) error {
 	old, before := t.cfg, t.keys
 	t.mu.Unlock()
 	next := &TLS{cfg: old, policy: t.policy}
-	if next.cfg.copyStores(r.Stores); next.cfg == old {
+	next.cfg.copyStores(r.Stores)
+	if next.cfg == old {
 		return nil
 	}
 	files, _ := next.stat() // load reports the error

@@ -24,7 +24,8 @@ func parseRules(text string) (rules []rule, err error) {
 		return []rule{{}}, nil
 	}
 	for {
-		if text = strings.TrimLeft(text, ", \t\r\n"); text == "" {
+		text = strings.TrimLeft(text, ", \t\r\n")
+		if text == "" {
 			return rules, nil
 		}
 		m := ruleSyntax.FindStringSubmatch(text)

@@ -129,7 +129,8 @@ func (c *Codec) AppendDescribeControllers(dst []byte, req *Request, leader core.
 			r.Brokers = append(r.Brokers, kmsg.DescribeClusterResponseBroker{NodeID: int32(id), Host: e.Host, Port: int32(e.Port)})
 		}
 	case 1:
-		if r.ErrorCode = mismatchedEndpointType; req.Version == 0 { // version 0 lacks this error code
+		r.ErrorCode = mismatchedEndpointType
+		if req.Version == 0 { // version 0 lacks this error code
 			r.ErrorCode = int16(core.InvalidRequest)
 		}
 	default:

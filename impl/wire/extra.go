@@ -46,7 +46,8 @@ func sizeHint(r kmsg.Response) (size int) {
 		return 0
 	}
 	field := func(name string, value *string) {
-		if size += 12 + len(name); value != nil {
+		size += 12 + len(name)
+		if value != nil {
 			size += len(*value)
 		}
 	}

@@ -114,7 +114,8 @@ func (s *scanner) tags() {
 }
 
 func (s *scanner) count(total *int, n, limit int, unit string) {
-	if *total += n; *total > limit && s.err == nil {
+	*total += n
+	if *total > limit && s.err == nil {
 		s.err = &LimitError{s.api, limit, unit}
 	}
 }

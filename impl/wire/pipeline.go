@@ -35,7 +35,8 @@ func readFetchTag(tags []byte, m *core.Message) error {
 		tag, rest, _ := uvarint(tags)
 		size, rest, _ := uvarint(rest)
 		value := rest[:size]
-		switch tags = rest[size:]; {
+		tags = rest[size:]
+		switch {
 		case tag != pipelineTag:
 		case !m.Response && size == 1:
 			m.Window, m.Pipelined = 1, value[0] != 0

@@ -48,7 +48,8 @@ func (c *checker) copiesAgree() {
 			continue
 		}
 		f := c.failsBecause(cause, one(node), fmt.Sprintf("%s has a damaged %s", diagnosis.Nodes(node), d.Kind), evidence{File: d.File, Text: d.Problem})
-		if f.Advice = d.Remedy + "."; cause != diagnosis.DamagedFile { // this advice takes the other copies into account
+		f.Advice = d.Remedy + "."
+		if cause != diagnosis.DamagedFile { // this advice takes the other copies into account
 			f.Command = "kraftd recover -config CONFIG"
 		}
 	}
@@ -110,7 +111,8 @@ func (c *checker) reportRewind(rewind *recovery.Rewind) {
 				text += fmt.Sprintf(" and %d more", more)
 			}
 		}
-		if evidence = append(evidence, diagnosis.Evidence{File: c.copyAt(l.Copy).Name, Text: text}); l.To > most.To {
+		evidence = append(evidence, diagnosis.Evidence{File: c.copyAt(l.Copy).Name, Text: text})
+		if l.To > most.To {
 			most = l
 		}
 	}

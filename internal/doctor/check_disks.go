@@ -26,7 +26,8 @@ func (c *checker) disksMatch() {
 			var all []evidence
 			names := map[string]bool{}
 			for _, l := range list {
-				if all = append(all, l.evidence); l.name != "" {
+				all = append(all, l.evidence)
+				if l.name != "" {
 					names[l.name] = true
 				}
 			}

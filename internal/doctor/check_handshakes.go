@@ -46,7 +46,8 @@ func (c *checker) handshakes() {
 		}
 	}
 	for _, l := range c.inspected {
-		if c.checkDates(l.node, l.address, l.certificate); l.certificate == nil {
+		c.checkDates(l.node, l.address, l.certificate)
+		if l.certificate == nil {
 			unreached = append(unreached, l.address)
 		}
 	}

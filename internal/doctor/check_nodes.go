@@ -156,7 +156,8 @@ func (c *checker) missed(n *node) (all []evidence, since time.Time) {
 		all, since = append(all, n.expired.Evidence), n.expired.Last.Add(-slack)
 	}
 	for _, s := range c.symptoms(func(s *timeline.Symptom) bool { return s.Kind == timeline.Unreachable && s.Peer == n.id && c.lasts(s) }) {
-		if all = append(all, s.Evidence()); since.IsZero() {
+		all = append(all, s.Evidence())
+		if since.IsZero() {
 			since = s.At.Add(slack)
 		}
 	}

@@ -32,7 +32,8 @@ func (c *checker) leadersServe() {
 		}
 		slices.Sort(failures)
 		detail := fmt.Sprintf("the address of broker %d returns no offset for %s that it leads%s", n.id, count(len(failures), "partition"), some(failures))
-		if c.current.Required = true; c.restarting[n.id] {
+		c.current.Required = true
+		if c.restarting[n.id] {
 			c.unknown(detail, later, n.id)
 		} else {
 			c.fails(detail, n.id)

@@ -32,7 +32,8 @@ func (c *checker) brokersReachable() {
 				if k.Name != fmt.Sprint(n.id) || c.down[from.id] {
 					continue
 				}
-				if recent = recent || c.sinceEnd(k.Last) < patience/4; c.continues(k, 3) && k.Last.Sub(k.Evidence.At) >= patience {
+				recent = recent || c.sinceEnd(k.Last) < patience/4
+				if c.continues(k, 3) && k.Last.Sub(k.Evidence.At) >= patience {
 					failures = append(failures, k.Evidence)
 				}
 			}

@@ -24,7 +24,8 @@ func (c *checker) reportedCauses() {
 		if l.cause == diagnosis.StatesDiffer {
 			f.Advice = diagnosis.CompareCopies
 		}
-		if f.Fill("HOST:PORT", l.Address); slices.Contains(shortages, l.cause) { // other causes may lie with a peer
+		f.Fill("HOST:PORT", l.Address)
+		if slices.Contains(shortages, l.cause) { // other causes may lie with a peer
 			f.Blame(c.nodeAt(l.Address))
 		}
 	}

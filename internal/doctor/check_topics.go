@@ -52,7 +52,8 @@ func (c *checker) internalTopics() {
 	}
 	askedForOffsets := false
 	for _, a := range c.answers {
-		if askedForOffsets = askedForOffsets || a.topic == offsetsTopic; a.topic != "" && c.isFault(a) {
+		askedForOffsets = askedForOffsets || a.topic == offsetsTopic
+		if a.topic != "" && c.isFault(a) {
 			c.reportInternalTopic(a)
 		}
 	}

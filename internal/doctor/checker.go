@@ -81,7 +81,8 @@ func newChecker(r *Report) *checker {
 func (c *checker) runChecks() {
 	for _, p := range checks {
 		c.current = &Property{Name: p.name, Statement: p.statement, Required: p.required}
-		if p.run(c); p.name != "" && c.current.Status != "" {
+		p.run(c)
+		if p.name != "" && c.current.Status != "" {
 			c.report.Properties = append(c.report.Properties, *c.current)
 		}
 	}

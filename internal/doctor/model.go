@@ -255,7 +255,8 @@ func (c *cluster) continues(k timeline.Condition, times int) bool {
 func (c *cluster) lasts(s *timeline.Symptom) bool {
 	end := c.logs.To
 	if n := c.nodes[s.Node]; n != nil && n.log != nil {
-		if end = n.log.Last.At; n.log.Kraftd { // it logs the failure once
+		end = n.log.Last.At
+		if n.log.Kraftd { // it logs the failure once
 			return c.sinceEnd(s.At) >= patience
 		}
 	}

@@ -90,7 +90,8 @@ func describeQuorum(s *session, r *Response) error {
 		}
 	}
 	q := &response.Topics[0].Partitions[0]
-	if r.answered, r.Text = true, "the node is not the leader"; q.ErrorCode == 0 {
+	r.answered, r.Text = true, "the node is not the leader"
+	if q.ErrorCode == 0 {
 		r.quorum, r.Text = q, fmt.Sprintf("node %d leads epoch %d, with the high watermark %d", q.LeaderID, q.LeaderEpoch, q.HighWatermark)
 	}
 	if q.ErrorMessage != nil {
@@ -151,7 +152,8 @@ func leaderOf(all []Response) (leader *Response) {
 func (p *Probe) round(ctx context.Context) (all []Response) {
 	for next := p.Addresses; ; {
 		before := len(all)
-		if all, next = p.each(ctx, all, next, describeQuorum), nil; len(all) == before {
+		all, next = p.each(ctx, all, next, describeQuorum), nil
+		if len(all) == before {
 			return all
 		}
 		if leader := leaderOf(all); leader != nil {

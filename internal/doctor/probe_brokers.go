@@ -125,7 +125,8 @@ func describeBroker(s *session, r *Response) error {
 		v.unfenced[b.NodeID] = net.JoinHostPort(b.Host, strconv.Itoa(int(b.Port)))
 	}
 	r.answered, r.Text = true, "the broker lists "+count(len(m.Brokers), "unfenced broker")
-	if v.usesZooKeeper = s.lacks(kmsg.DescribeQuorum); m.ClusterID != nil {
+	v.usesZooKeeper = s.lacks(kmsg.DescribeQuorum)
+	if m.ClusterID != nil {
 		v.cluster = *m.ClusterID
 	}
 	const brokerEndpoints = 1
@@ -147,7 +148,8 @@ func describeBroker(s *session, r *Response) error {
 	}
 	connected := s.conn != nil // otherwise a timeout may be that of the next connection
 	dirs, err := request[*kmsg.DescribeLogDirsResponse](s, &kmsg.DescribeLogDirsRequest{Topics: []kmsg.DescribeLogDirsRequestTopic{}})
-	if v.dirsHang = connected && timedOut(err); err == nil {
+	v.dirsHang = connected && timedOut(err)
+	if err == nil {
 		for _, d := range dirs.Dirs {
 			if d.ErrorCode != 0 {
 				v.failedDirs[d.Dir] = kerr.TypedErrorForCode(d.ErrorCode).Message

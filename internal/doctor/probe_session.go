@@ -34,7 +34,8 @@ func (p *Probe) query(ctx context.Context, address string, ask func(*session, *R
 	defer s.close()
 	r := Response{Address: address}
 	err := s.connect()
-	if r.handshake = err; err == nil {
+	r.handshake = err
+	if err == nil {
 		if secure, ok := s.conn.Conn.(*tls.Conn); ok {
 			r.certificate = secure.ConnectionState().PeerCertificates[0]
 		}
@@ -50,7 +51,8 @@ func (p *Probe) query(ctx context.Context, address string, ask func(*session, *R
 	r.dropped = connected && dialer.TLS == nil && dialer.Login == sasl.Login{}
 	r.hangs = connected && timedOut(err)
 	r.silent = r.hangs || errors.Is(err, syscall.ECONNREFUSED)
-	if r.Text = "no answer: " + err.Error(); r.hangs {
+	r.Text = "no answer: " + err.Error()
+	if r.hangs {
 		r.Text = "no answer: the connection was accepted, but the request timed out"
 	}
 	return r

@@ -93,9 +93,11 @@ func (q question) request(timeout time.Duration) *kmsg.CreateTopicsRequest {
 }
 
 func (a *answer) read(r *kmsg.CreateTopicsResponse) {
-	if a.answered = len(r.Topics) == 1; a.answered {
+	a.answered = len(r.Topics) == 1
+	if a.answered {
 		t := r.Topics[0]
-		if a.code = t.ErrorCode; a.code != 0 {
+		a.code = t.ErrorCode
+		if a.code != 0 {
 			a.message = abridge(*cmp.Or(t.ErrorMessage, &kerr.TypedErrorForCode(a.code).Message))
 		}
 	}
@@ -133,7 +135,8 @@ func (p *Probe) validate(ctx context.Context, address string, questions []questi
 		a, served := answer{question: q, source: address, live: true}, true
 		failed := p.query(ctx, address, func(s *session, _ *Response) error {
 			const withValidateOnly = 4 // older versions drop that field, or lack the default number of replicas
-			if served = s.conn.Serves(kmsg.CreateTopics) >= withValidateOnly; !served {
+			served = s.conn.Serves(kmsg.CreateTopics) >= withValidateOnly
+			if !served {
 				return nil
 			}
 			r, err := request[*kmsg.CreateTopicsResponse](s, q.request(p.Timeout))
@@ -146,7 +149,8 @@ func (p *Probe) validate(ctx context.Context, address string, questions []questi
 			return nil
 		}
 		a.message = cmp.Or(a.message, failed.Text)
-		if all = append(all, a); !a.answered {
+		all = append(all, a)
+		if !a.answered {
 			break
 		}
 	}

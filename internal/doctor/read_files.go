@@ -42,7 +42,8 @@ func (r *Report) readMetadata(files []bundle.File) {
 	c.readFloors(files)
 	clusters := map[string]bool{"": true}
 	for _, own := range m.Copies {
-		if clusters[own.Cluster] = true; len(own.Voters) > 0 && (c.voterSet == nil || own.Name == m.Checked) {
+		clusters[own.Cluster] = true
+		if len(own.Voters) > 0 && (c.voterSet == nil || own.Name == m.Checked) {
 			c.voterSet = own.Voters
 		}
 	}
@@ -119,7 +120,8 @@ func (c *cluster) surveyDirectories(files []bundle.File) error {
 	strays := map[string]bool{} // directories with messages
 	for _, f := range files {
 		name, dir := filepath.Dir(f.Name), filepath.Dir(f.Path)
-		if paths[name], c.names[dir] = dir, name; filepath.Base(f.Name) == metaprops.FileName {
+		paths[name], c.names[dir] = dir, name
+		if filepath.Base(f.Name) == metaprops.FileName {
 			logDirs = append(logDirs, dir)
 		} else if f.Size > 0 && filepath.Ext(f.Name) == ".log" && strayDir.MatchString(filepath.Base(name)) {
 			strays[dir] = true
@@ -135,7 +137,8 @@ func (c *cluster) surveyDirectories(files []bundle.File) error {
 		return nil
 	}
 	s, err := recovery.NewSurvey(dirs, logDirs)
-	if c.survey = s; err != nil || s.Metadata == nil || s.Metadata.Version() == 0 {
+	c.survey = s
+	if err != nil || s.Metadata == nil || s.Metadata.Version() == 0 {
 		return err
 	}
 	c.addImage(s.Metadata, c.names[s.Source])
@@ -183,11 +186,13 @@ func (c *cluster) addImage(m *image.Image, source string) {
 			const plaintext = 0
 			address := net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port)))
 			n.advertised = append(n.advertised, address)
-			if n.brokerAt = append(n.brokerAt, address); e.SecurityProtocol == plaintext {
+			n.brokerAt = append(n.brokerAt, address)
+			if e.SecurityProtocol == plaintext {
 				n.plainAt = append(n.plainAt, address)
 			}
 		}
-		if n.broker = true; !logged || n.registration.File == "" {
+		n.broker = true
+		if !logged || n.registration.File == "" {
 			n.fenced, n.unregistered = b.Fenced, false
 			n.registration = evidence{File: source, Text: registrationText(n)}
 		}

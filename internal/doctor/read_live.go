@@ -96,7 +96,8 @@ func (c *cluster) addQuorum(leader *Response) {
 		if n.fetches && !fetches(q, v) { // an earlier disk or process with the same id
 			return
 		}
-		if n.fetches = fetches(q, v); n.fetches {
+		n.fetches = fetches(q, v)
+		if n.fetches {
 			n.behind, n.lag = evidence{}, max(0, q.HighWatermark-v.LogEndOffset)
 			if since := age(q, v.LastCaughtUpTimestamp); n.lag > 0 && v.LastCaughtUpTimestamp > 0 && since >= patience {
 				text := fmt.Sprintf("%s %d is %s behind, and last caught up %s ago", role, n.id, count(int(n.lag), "record"), since.Round(time.Second))
@@ -199,14 +200,16 @@ func (c *cluster) addListener(r *Response) {
 			n.visits = append(n.visits, found)
 		case r.broker != nil && view.unfenced[n.id] == r.Address:
 			found.role, found.confirmed = "broker", found.confirmed || r.broker.offsets.served > 0 // only a leader has offsets
-			if n.visits = append(n.visits, found); stranger == "" {
+			n.visits = append(n.visits, found)
+			if stranger == "" {
 				n.offsets = r.broker.offsets
 			}
 		}
 		switch {
 		case stranger != "": // the response says nothing about this node
 		case r.broker == nil && slices.Contains(n.controllerAt, r.Address):
-			if n.answers = n.answers || r.answered; r.silent {
+			n.answers = n.answers || r.answered
+			if r.silent {
 				n.controllerSilent, n.hangs = r.evidence(), r.hangs
 			}
 		case r.broker == nil || !slices.Contains(n.brokerAt, r.Address):
@@ -214,10 +217,12 @@ func (c *cluster) addListener(r *Response) {
 			if view.unfenced[n.id] == r.Address {
 				n.brokerAnswers, n.topics, n.sizes = true, r.broker.topics, r.broker.sizes
 			}
-			if n.answers, n.settings = true, r.broker.settings; n.fenced && !r.broker.forwards {
+			n.answers, n.settings = true, r.broker.settings
+			if n.fenced && !r.broker.forwards {
 				n.behind = r.evidence()
 			}
-			if n.usesZooKeeper = r.broker.usesZooKeeper; r.broker.dirsHang {
+			n.usesZooKeeper = r.broker.usesZooKeeper
+			if r.broker.dirsHang {
 				n.dirsSilent = evidence{File: r.Address, Text: "DescribeLogDirs timed out"}
 			}
 			for _, dir := range slices.Sorted(maps.Keys(r.broker.failedDirs)) {

@@ -61,7 +61,8 @@ func (r *Report) readLogs(b *bundle.Bundle) {
 		if !known {
 			all.At = s.At
 		}
-		if all.Count += s.Count; s.Last.After(all.Last) {
+		all.Count += s.Count
+		if s.Last.After(all.Last) {
 			all.Last = s.Last
 		}
 		c.failures[key] = all
@@ -71,7 +72,8 @@ func (r *Report) readLogs(b *bundle.Bundle) {
 			continue
 		}
 		n := c.node(k.Node)
-		switch n.broker = true; k.Kind {
+		n.broker = true
+		switch k.Kind {
 		case timeline.Fenced:
 			n.registration, n.fenced = k.Evidence, k.Set
 			n.registration.Text = registrationText(n)

@@ -38,7 +38,8 @@ func (c *cluster) readSegments(files []bundle.File, m *image.Image) {
 		if name == nil || m.Topic(name[1]) == nil {
 			continue
 		}
-		if left -= f.Size; left < 0 {
+		left -= f.Size
+		if left < 0 {
 			c.unreadSegments++
 			continue
 		}

@@ -57,7 +57,8 @@ func (r *Report) conclude() {
 	intact := slices.ContainsFunc(r.Properties, func(p Property) bool { return p.Name == "copies" && p.Status == Holds })
 	switch {
 	case failed != nil:
-		if r.Summary = failed.Detail; failed.Name != "errors" {
+		r.Summary = failed.Detail
+		if failed.Name != "errors" {
 			r.Summary += withoutReason
 		}
 		if len(r.Bring) == 0 {
@@ -111,7 +112,8 @@ func (r *Report) notExamined() (all []string) {
 // abridge returns the beginning and the end of a long message, without its final period.
 func abridge(text string) string {
 	const third = 120
-	if text = strings.TrimRight(text, ". "); len(text) > 3*third {
+	text = strings.TrimRight(text, ". ")
+	if len(text) > 3*third {
 		return strings.ToValidUTF8(text[:third]+" … "+text[len(text)-2*third:], "")
 	}
 	return text

@@ -101,8 +101,10 @@ func (c *Campaign) Run(ctx context.Context) (*Summary, error) {
 	report := func(seed int, o *Outcome, err error) (int, bool) {
 		mu.Lock()
 		defer mu.Unlock()
-		if failure = cmp.Or(failure, ctx.Err(), err); err == nil && o != nil {
-			if summary.add(seed, o); c.Each != nil {
+		failure = cmp.Or(failure, ctx.Err(), err)
+		if err == nil && o != nil {
+			summary.add(seed, o)
+			if c.Each != nil {
 				c.Each(seed, o, summary)
 			}
 			if o.Shows(c.Until) != nil || c.Until == AnyNew && o.HasNew() {
@@ -257,7 +259,8 @@ func (s *Summary) add(seed int, o *Outcome) {
 			t = &Tally{Seed: MaxSeed}
 			s.Findings = append(s.Findings, t)
 		}
-		if t.Runs++; seed <= t.Seed {
+		t.Runs++
+		if seed <= t.Seed {
 			t.Finding, t.Seed, t.Script = f, seed, o.Script
 		}
 	}

@@ -313,7 +313,8 @@ func (c *cluster) call(n *node, call *peer.Call, in *judge.Message) {
 	interrupted := false
 	for i := range result.Steps {
 		step := &result.Steps[i]
-		if interrupted = step.Interrupted; step.State != nil {
+		interrupted = step.Interrupted
+		if step.State != nil {
 			n.state = *step.State
 		}
 		for k := range step.Effects {
@@ -408,7 +409,8 @@ func (c *cluster) next(end int64) bool {
 	if at > end {
 		return false
 	}
-	switch c.now = max(c.now, at); {
+	c.now = max(c.now, at)
+	switch {
 	case woken != nil:
 		c.call(woken, &peer.Call{Op: peer.Poll}, nil)
 	case expired != nil:

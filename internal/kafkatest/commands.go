@@ -173,7 +173,8 @@ func (c *cluster) removeVoter(to, voter *node) {
 	}
 	request := kmsg.NewPtrRemoveRaftVoterRequest()
 	request.ClusterID, request.VoterID, request.VoterDirectoryID = new(peer.ClusterID), key.Node, key.Directory()
-	if c.adminRequest(to, request); to == voter && to.up() && !to.paused && c.lastReply == nil {
+	c.adminRequest(to, request)
+	if to == voter && to.up() && !to.paused && c.lastReply == nil {
 		to.watch.askedToLeave = c.now + to.skew
 	}
 }

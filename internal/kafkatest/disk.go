@@ -61,7 +61,8 @@ func (c *cluster) loseUnflushed(n *node) int64 {
 		for rest := segment; len(rest) > 0 && !lost && c.err == nil; {
 			batch, next, err := records.CutBatch(rest)
 			c.fail(err)
-			if lost = batch.End() > from; lost {
+			lost = batch.End() > from
+			if lost {
 				end = batch.Base
 				const torn = 20 // bytes of the first lost batch that reached the disk
 				c.fail(os.Truncate(name, int64(len(segment)-len(rest))+torn*random.Int64N(2)))
@@ -107,7 +108,8 @@ func (c *cluster) snapshotInside(n *node) {
 		return
 	}
 	end := s.LogEnd - 1
-	if c.command(n, peer.Call{Op: peer.TrySnapshot, Value: end, Count: s.LastEpoch}); s.Snapshot.End == end {
+	c.command(n, peer.Call{Op: peer.TrySnapshot, Value: end, Count: s.LastEpoch})
+	if s.Snapshot.End == end {
 		f := Finding{Kind: "snapshot inside a batch", Text: fmt.Sprintf("node %v writes a snapshot that ends at offset %d, inside a batch; a replica that installs it cannot fetch the rest", n.Key, end)}
 		f = (&symptom{cluster: c, node: n}).explain(f, func(b *Bug) func(*symptom) bool { return b.splitsBatch })
 		c.found(f)

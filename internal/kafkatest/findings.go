@@ -140,7 +140,8 @@ func (c *cluster) explainStall(behind []*node, goal int64) Finding {
 		if n.state.Applied >= goal && c.owesAddress(n) {
 			f.Kind, f.Text = "voter's new address is not stored", fmt.Sprintf("the leader has the former address of node %v %d s after the faults ended:\n%s", n.Key, settleLimit/1000, c.describe())
 		}
-		if f = c.explainStuck(n, f); !f.Known {
+		f = c.explainStuck(n, f)
+		if !f.Known {
 			break
 		}
 		c.found(f)

@@ -131,7 +131,8 @@ func (g *generator) schedule() {
 		if g.chance(75) {
 			g.do("heal")
 			g.do("startall")
-			if g.gap(); g.chance(50) {
+			g.gap()
+			if g.chance(50) {
 				g.do("catchup")
 			}
 			g.finishSnapshot()
@@ -261,7 +262,8 @@ func (g *generator) operations() []func() {
 			g.do("snapshot", n, pick(g, 0, 0, 1, 2))
 			g.do("clean", n)
 		}
-		if list = append(list, write, snapshot, compact); g.chance(5) {
+		list = append(list, write, snapshot, compact)
+		if g.chance(5) {
 			list = append(list, func() { g.do("midbatch", g.target()) })
 		}
 	}

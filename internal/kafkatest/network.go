@@ -114,7 +114,8 @@ func (c *cluster) isolate(group []*node) {
 // heal opens all links, and resumes all nodes and state machines.
 func (c *cluster) heal() {
 	for _, from := range c.nodes {
-		if from.paused = false; from.stalled {
+		from.paused = false
+		if from.stalled {
 			c.stall(from, false)
 		}
 		for _, to := range c.nodes {

@@ -137,7 +137,8 @@ func (c *cluster) settle(lost []*node) {
 		l := c.leader()
 		switch {
 		case l == nil || slices.ContainsFunc(c.nodes, behind):
-			if steady = nil; l != nil && l.state.LogEnd < goal {
+			steady = nil
+			if l != nil && l.state.LogEnd < goal {
 				c.append(l, 1)
 			}
 		case l != steady || l.state.Epoch != steadyEpoch || slices.ContainsFunc(c.nodes, astray):

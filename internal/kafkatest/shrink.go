@@ -21,7 +21,8 @@ func (l *Lab) Shrink(s *Script, kind string, runs int) (*Script, error) {
 	quiet := Lab{Builds: l.Builds, Dir: l.Dir}
 	var err error
 	return shrinkScript(s, func(candidate *Script) bool {
-		if runs--; runs < 0 || err != nil {
+		runs--
+		if runs < 0 || err != nil {
 			return false
 		}
 		var o *Outcome
@@ -42,7 +43,8 @@ func shrinkScript(best *Script, fails func(*Script) bool) *Script {
 	for _, percent := range []int{0, settings["crashpoints"].fallback} {
 		setup := Setup{}
 		maps.Copy(setup, best.Setup)
-		if setup["crashpoints"] = percent; try(&Script{setup, best.Commands}) {
+		setup["crashpoints"] = percent
+		if try(&Script{setup, best.Commands}) {
 			break
 		}
 	}
@@ -51,7 +53,8 @@ func shrinkScript(best *Script, fails func(*Script) bool) *Script {
 		shrink.List(best.Commands, func(commands []Command) bool { return try(&Script{best.Setup, commands}) })
 		for _, key := range slices.Sorted(maps.Keys(best.Setup)) {
 			simpler := maps.Clone(best.Setup)
-			if delete(simpler, key); key == "nodes" {
+			delete(simpler, key)
+			if key == "nodes" {
 				simpler[key] = best.Setup.nodes() - 1
 			}
 			// Parsing checks that the commands still fit the cluster.

@@ -36,7 +36,8 @@ func (s *steering) stimulate(n *node, t *audit.Taken, done func() bool) *failure
 	case kraft.ActionResign:
 		s.command(n, peer.Call{Op: peer.Resign})
 	case kraft.ActionCrash:
-		if s.powerOff(n); t.After.Role != kraft.Down {
+		s.powerOff(n)
+		if t.After.Role != kraft.Down {
 			s.start(n)
 		}
 		if !done() && kraft.CommonPrefix(&t.After.Log, &t.Before.Log) < max(t.Before.Log.End(), t.After.Log.End()) {
@@ -50,7 +51,8 @@ func (s *steering) stimulate(n *node, t *audit.Taken, done func() bool) *failure
 	case kraft.ActionTakeSnapshot:
 		s.command(n, peer.Call{Op: peer.TrySnapshot, Value: args.Count, Count: int32(t.After.Snapshots.Latest().Epoch)})
 	case kraft.ActionAdvanceLogStart:
-		if s.command(n, peer.Call{Op: peer.Clean}); !done() && t.After.Snapshots.First().End == t.After.LogStart {
+		s.command(n, peer.Call{Op: peer.Clean})
+		if !done() && t.After.Snapshots.First().End == t.After.LogStart {
 			return cannot("Kafka's cleaner deletes the log only below its latest snapshot, and only if it has an older one")
 		}
 	case kraft.ActionAddVoter, kraft.ActionRemoveVoter, kraft.ActionUpdateVoter, kraft.ActionUpgradeKRaftVersion:
@@ -171,10 +173,12 @@ func (s *steering) changeVoters(n *node, action kraft.ActionID, id kraft.ID) *fa
 		s.command(n, peer.Call{Op: peer.Upgrade})
 	default:
 		voter, end := s.nodes[id.Index()], n.state.LogEnd
-		if s.addVoter(n, voter); !s.deliverAPIVersions() {
+		s.addVoter(n, voter)
+		if !s.deliverAPIVersions() {
 			return nil // it has refused the request
 		}
-		if s.deliverAPIVersions(); n.state.LogEnd == end {
+		s.deliverAPIVersions()
+		if n.state.LogEnd == end {
 			return cannot("Kafka adds only a voter that has caught up")
 		}
 	}

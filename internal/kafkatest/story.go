@@ -94,7 +94,8 @@ func (s *Story) Diagram(f *Finding) report.Behaviour {
 			add(report.TraceStep{Process: -1, Actor: "script", Step: command})
 		}
 	}, func(i int, e *judge.Entry) {
-		if state[e.Node] = e.Fields; e.Time > f.Time || e.Sentence == "" && !received[i] {
+		state[e.Node] = e.Fields
+		if e.Time > f.Time || e.Sentence == "" && !received[i] {
 			return
 		}
 		step := report.TraceStep{Process: int(e.Node) - 1, Actor: b.Processes[e.Node-1], Step: e.Action, Sentence: e.Sentence}

@@ -91,7 +91,8 @@ func (d *decoder) frame() (uint64, int16, error) {
 // error, r holds the fields that were read before it.
 func DecodeBody(body []byte, r Record, version int16) error {
 	d := decoder{b: body}
-	if d.record(r, version); d.err != nil {
+	d.record(r, version)
+	if d.err != nil {
 		return fmt.Errorf("%w: %w", ErrRecord, d.err)
 	}
 	return nil

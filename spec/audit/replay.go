@@ -99,7 +99,8 @@ func (w *globalState) take(s *kraft.System, part report.InnerStep) (*Taken, erro
 	var m *kraft.Msg
 	at := -1
 	if part.Message != "" {
-		if at = slices.IndexFunc(w.network, func(m kraft.Msg) bool { return m.String() == part.Message }); at < 0 {
+		at = slices.IndexFunc(w.network, func(m kraft.Msg) bool { return m.String() == part.Message })
+		if at < 0 {
 			return nil, fmt.Errorf("the message is not among the %d messages in flight", len(w.network))
 		}
 		in := w.network[at]

@@ -174,7 +174,8 @@ func reducedRun(g *gate.Gate, m *gate.Case, opt checker.Options) (*checker.Resul
 	if first == nil || first.Orbits == 0 {
 		return m.Run(module.Variant{}, opt, false)
 	}
-	if opt.Symmetry = false; g.Deep {
+	opt.Symmetry = false
+	if g.Deep {
 		full, err := m.Run(module.Variant{}, opt, false)
 		if err != nil {
 			return nil, err

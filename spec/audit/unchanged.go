@@ -22,7 +22,8 @@ type stepsCall struct {
 }
 
 func (c *stepsCall) repeat(s *kraft.System, out *kraft.Steps) {
-	if out.List, out.Bounded = out.List[:0], 0; c.message == nil {
+	out.List, out.Bounded = out.List[:0], 0
+	if c.message == nil {
 		s.Local(&c.replica, c.budget, out)
 	} else {
 		s.Deliver(&c.replica, c.message, out)
@@ -42,10 +43,12 @@ func (r cleanRun) unchangedBy(m *kraft.Model, d Deletion) (unchanged bool) {
 		// A dropped guard matters only in a call in which it fails.
 		failures := &clean.Coverage()[d.Action][d.Guard][0]
 		failed := *failures
-		if r.calls[i].repeat(clean, &before); d.Field == "" && *failures == failed {
+		r.calls[i].repeat(clean, &before)
+		if d.Field == "" && *failures == failed {
 			continue
 		}
-		if r.calls[i].repeat(changed, &after); before.Bounded != after.Bounded || !slices.Equal(before.List, after.List) {
+		r.calls[i].repeat(changed, &after)
+		if before.Bounded != after.Bounded || !slices.Equal(before.List, after.List) {
 			return false
 		}
 	}

@@ -65,7 +65,8 @@ func (x *Ctx) AppendChunk(c *Controller) bool {
 	r := NewRecord(k, c.Epoch, content)
 	c.append(r)
 	c.Image = c.Image.Apply(r)
-	if c.Chunk++; x.rest(c) == 0 {
+	c.Chunk++
+	if x.rest(c) == 0 {
 		c.Phase, c.Aborts, c.Writes, c.Chunk = Active, No, No, 0
 	}
 	return true

@@ -341,7 +341,8 @@ func (c *Cluster) committed() Image { return ImageOf(&c.Log, 0, c.HighWatermark,
 func (c *Cluster) everCommitted(id ID) bool {
 	m := Image{}
 	for _, r := range c.Log[:c.HighWatermark] {
-		if m.apply(r); m.Stable().ID == id {
+		m.apply(r)
+		if m.Stable().ID == id {
 			return true
 		}
 	}

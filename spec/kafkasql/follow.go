@@ -503,7 +503,8 @@ func (f *follower) checkAttempt(l *incarnation, e Event) error {
 	if err := f.take(x, e.Action, func(t *State) bool { return t.I[0].Step == to }); err != nil {
 		return err
 	}
-	switch l.step = to; {
+	l.step = to
+	switch {
 	case to == Verified:
 		m.verified = f.now
 	case e.Action == "AppendCommit":

@@ -158,7 +158,8 @@ func (l *Log) Slice(from, to Offset) Log {
 	at, runs := l.from(from)
 	for _, r := range runs {
 		lo, hi := max(at, from), min(at+Offset(r.Count), to)
-		if at += Offset(r.Count); lo >= to {
+		at += Offset(r.Count)
+		if lo >= to {
 			break
 		}
 		if lo < hi {
@@ -239,7 +240,8 @@ func Matches(a, b *Log) bool {
 func (l *Log) runAt(o Offset) (Run, Offset) {
 	at, runs := l.from(o)
 	for _, r := range runs {
-		if at += Offset(r.Count); o < at {
+		at += Offset(r.Count)
+		if o < at {
 			return r, at
 		}
 	}

@@ -128,7 +128,8 @@ func (l *Log) prefix(to Offset) Log {
 	}
 	kept := make([]Run, 0, len(runs))
 	for _, r := range runs {
-		if r.Count = min(r.Count, left); r.Count <= 0 {
+		r.Count = min(r.Count, left)
+		if r.Count <= 0 {
 			break
 		}
 		kept, left = append(kept, r), left-r.Count
@@ -195,7 +196,8 @@ func (l *Log) adopt(p *sharedPrefix) {
 	var runs []Run
 	if l.end > p.end {
 		var at Offset
-		if at, runs = l.from(p.end); at < p.end {
+		at, runs = l.from(p.end)
+		if at < p.end {
 			for at < p.end && len(runs) > 0 {
 				at += Offset(runs[0].Count)
 				runs = runs[1:]

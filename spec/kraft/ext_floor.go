@@ -49,7 +49,8 @@ func (c *Ctx) LoseRecords(r *Replica, a Args, _ *Outbox) bool {
 	stop(r, r.Disk.Slice(0, a.Remaining))
 	r.Snapshots.dropAbove(a.Remaining)
 	if a.Remaining < r.LogStart {
-		if r.LogStart = a.Remaining; r.LogStart > 0 {
+		r.LogStart = a.Remaining
+		if r.LogStart > 0 {
 			r.Snapshots.add(Snapshot{End: r.LogStart, Epoch: r.Log.LastEpoch()})
 		}
 	}

@@ -136,13 +136,15 @@ func (s *script) exchange(id ID, a ActionID, args Args, n int) (m *Msg) {
 	for {
 		part := contract.Part[Msg]{Process: id.Index(), Message: m, Instance: contract.Instance{Action: contract.ActionID(a), Args: Pack(args)}}
 		var enabled bool
-		if m, enabled = s.step(id, a, m, args); !enabled {
+		m, enabled = s.step(id, a, m, args)
+		if !enabled {
 			break
 		}
 		if m != nil {
 			part.Sends = []*Msg{m}
 		}
-		if parts = append(parts, part); m == nil || len(parts) > n {
+		parts = append(parts, part)
+		if m == nil || len(parts) > n {
 			break
 		}
 		id, a, args = m.Dst, HandlerOf(m), s.responseTo(m)

@@ -179,7 +179,8 @@ func (c *Ctx) HandleFetchSnapshotResponse(r *Replica, m *Msg, _ Args, _ *Outbox)
 			f.Mixed = true
 		}
 		f.From, f.Size = m.Src, m.Size
-		if f.Position += m.Bytes; f.complete() {
+		f.Position += m.Bytes
+		if f.complete() {
 			f.Snapshot, f.Contents = m.Snapshot, m.Records
 		}
 	}

@@ -39,7 +39,8 @@ func FormatStep(m *Model, who int, i contract.Instance) string {
 	case ActionRestoreOldDisk:
 		with = fmt.Sprintf("up to %d", args.Remaining)
 	case ActionLoseRecords:
-		if with = fmt.Sprintf("from offset %d", args.Remaining); args.KnowsEnd {
+		with = fmt.Sprintf("from offset %d", args.Remaining)
+		if args.KnowsEnd {
 			with += ", knowing the end"
 		}
 	case ActionCrash:

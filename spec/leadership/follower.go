@@ -55,7 +55,8 @@ func (m *machine) request(s *State, f, l int, delayed bool) bool {
 	} else {
 		leader.Has[f], leader.With[f] = end, PresentLife
 		m.commit(s, l)
-		if r.HighWatermark = leader.HighWatermark; end < leader.Log.End() {
+		r.HighWatermark = leader.HighWatermark
+		if end < leader.Log.End() {
 			r.Message = leader.Log[end]
 		}
 	}

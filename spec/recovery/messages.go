@@ -58,7 +58,8 @@ func (p *Partition) fence(b Set) {
 
 // restart registers a broker again. After an unclean stop it may lack messages, so it is not even eligible.
 func (p *Partition) restart(b Set) {
-	if p.fence(b); p.Clean&b == 0 {
+	p.fence(b)
+	if p.Clean&b == 0 {
 		p.ELR &^= b
 	}
 	p.Unfenced, p.Started = p.Unfenced|b, p.Started|b

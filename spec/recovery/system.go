@@ -139,7 +139,8 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 	}
 	elections, appends := m.model.Elections, m.model.Appends
 	if s.planned() {
-		if elections, appends = m.model.ElectionsAfter, 0; elections == 0 {
+		elections, appends = m.model.ElectionsAfter, 0
+		if elections == 0 {
 			bounded(boundElections) // Such a model checks only the plan.
 			return
 		}

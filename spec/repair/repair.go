@@ -41,7 +41,8 @@ func (rules *Rules) ask(s *State, i, peer int) bool {
 	case survey.Answers[peer] > survey.Answers[third] && !rules.AskMajority:
 		return false
 	}
-	if survey.Answers[peer]++; survey.Answers[peer] == 2 {
+	survey.Answers[peer]++
+	if survey.Answers[peer] == 2 {
 		survey.Reports[peer] = rules.report(p)
 	}
 	if p.Role == Leader {

@@ -249,7 +249,8 @@ func (rules *Rules) respond(s *State, c *Command, o outcome) {
 // install replaces the follower's state by the leader's snapshot.
 func (rules *Rules) install(s *State) bool {
 	behind := s.Follower.Applied < s.Leader.Applied
-	if s.Follower = s.Leader; rules.SnapshotOmitsResults {
+	s.Follower = s.Leader
+	if rules.SnapshotOmitsResults {
 		s.Follower.Results = 0
 	}
 	return behind

@@ -71,7 +71,8 @@ func (s *system) take(n *Node, a kraft.ActionID, m *kraft.Msg, args kraft.Args) 
 		n.Asked, n.Fetchers, n.Lease = 0, 0, [kraft.MaxReplicas]uint8{}
 	}
 	if effect == kraft.TimerFetched {
-		if n.Fetchers = n.Fetchers.With(m.Src); s.ctx.Rules.KeepsQuorum(&s.ctx, &n.Replica, n.Fetchers) {
+		n.Fetchers = n.Fetchers.With(m.Src)
+		if s.ctx.Rules.KeepsQuorum(&s.ctx, &n.Replica, n.Fetchers) {
 			effect = kraft.TimerReset
 		}
 	}

@@ -59,7 +59,8 @@ func (s *system) Observe(g *Ghost, v *contract.View[Node]) contract.Props {
 		l := nodes[old.Election.Leader.Index()]
 		return FollowerStays.If(l.Role == kraft.Leader && l.Election.Epoch == old.Election.Epoch && linked(l, old))
 	case old.Turn && !now.Turn && now.ID == kraft.ReplicaA: // a round ends
-		if g.Leaderless++; !needsLeader(nodes) {
+		g.Leaderless++
+		if !needsLeader(nodes) {
 			g.Leaderless = 0
 		}
 	}

@@ -175,7 +175,8 @@ func (s *system) Local(n *Node, b contract.Budget, out *steps) {
 	case budgetCrashes:
 		if next := *n; idle && n.Role != kraft.Down {
 			s.take(&next, kraft.ActionCrash, nil, kraft.Args{})
-			if next.Timer, next.Promise = 0, 0; !s.model.StaysDown {
+			next.Timer, next.Promise = 0, 0
+			if !s.model.StaysDown {
 				s.restart(&next)
 			}
 			s.add(n, &next, kraft.ActionCrash, kraft.Args{}, nil, out)
@@ -193,7 +194,8 @@ func (s *system) Local(n *Node, b contract.Budget, out *steps) {
 // endTurn lets time pass at a node, and gives the turn to the next.
 func (s *system) endTurn(n *Node, a kraft.ActionID, out *steps) {
 	next := *n
-	if next.Turn = false; a != actionMissTick {
+	next.Turn = false
+	if a != actionMissTick {
 		next.tick()
 	}
 	if a == actionTickWhileWaiting {

@@ -41,7 +41,8 @@ func (m *Model) constants() string {
 func replicas(m kraft.Model) kraft.Model {
 	m.InFlight, m.MergeFlush, m.Formed, m.StaysDown = 1, true, true, m.Crashes > 0
 	m.Immediate = kraft.Kinds(kraft.Vote, kraft.BeginQuorumEpoch, kraft.EndQuorumEpoch, kraft.Fetch, kraft.FetchSnapshot)
-	if m.Silent = kraft.Kinds(kraft.EndQuorumEpoch); m.Reads == 0 {
+	m.Silent = kraft.Kinds(kraft.EndQuorumEpoch)
+	if m.Reads == 0 {
 		m.Silent |= kraft.Kinds(kraft.BeginQuorumEpoch)
 	}
 	return m
@@ -49,7 +50,8 @@ func replicas(m kraft.Model) kraft.Model {
 
 // derived returns the model with the constants that follow from the others.
 func (m Model) derived() *Model {
-	if m.Model = replicas(m.Model); m.Delayed {
+	m.Model = replicas(m.Model)
+	if m.Delayed {
 		m.InFlight, m.Immediate = 3, kraft.Kinds(kraft.Vote, kraft.BeginQuorumEpoch)
 	} else if m.AutoJoin {
 		m.InFlight = 2

@@ -28,7 +28,8 @@ func (s *system) answer(n *Node) bool {
 	if n.Waiting.Epoch == 0 {
 		return false
 	}
-	if n.Waiting.Answer = s.rules.Answer(n); n.Waiting.Answer == NoAnswer {
+	n.Waiting.Answer = s.rules.Answer(n)
+	if n.Waiting.Answer == NoAnswer {
 		return false
 	}
 	n.Told.record(&n.Waiting)

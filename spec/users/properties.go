@@ -102,7 +102,8 @@ func (s *system) CheckPair(a, b *Node) contract.Props {
 func (s *system) Observe(g *kraft.Ghost, v *contract.View[Node]) contract.Props {
 	var replicas [contract.MaxProcesses]*kraft.Replica
 	for i, n := range v.P[:v.N] {
-		if replicas[i] = &n.Replica; n.Foreign {
+		replicas[i] = &n.Replica
+		if n.Foreign {
 			replicas[i] = new(kraft.NewReplica(n.ID, n.Version))
 		}
 	}

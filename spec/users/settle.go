@@ -27,7 +27,8 @@ func (s *system) settle(from []*Node) []string {
 			s.repair(n)
 		}
 		if n.Stopped || n.Foreign || n.Role == kraft.Down && !s.open(n) {
-			if stopped = stopped.With(n.ID); !n.Stopped && !n.Foreign && !n.DamagedVote {
+			stopped = stopped.With(n.ID)
+			if !n.Stopped && !n.Foreign && !n.DamagedVote {
 				return []string{n.ID.String() + " does not start"}
 			}
 		}

@@ -153,7 +153,8 @@ func (n *Node) image(end kraft.Offset) Image {
 func (n *Node) keepImages(added Image) {
 	var images [3]Image
 	for i, s := range n.Snapshots.All() {
-		if images[i] = n.image(s.End); kraft.Offset(added.End) == s.End {
+		images[i] = n.image(s.End)
+		if kraft.Offset(added.End) == s.End {
 			images[i] = added
 		}
 	}

@@ -241,7 +241,8 @@ func (s *system) lift(n *Node, m *Message, list *kraft.Steps, out *steps) {
 			}
 			added = Image{State: s.rules.Capture(n), End: uint32(n.Applied)}
 		case kraft.ActionInstallSnapshot:
-			if added = n.Received; added.Damaged == 1 {
+			added = n.Received
+			if added.Damaged == 1 {
 				continue // the snapshot's checksum fails, so the transfer can only be abandoned
 			}
 		case kraft.ActionHandleFetchSnapshotResponse:
@@ -253,17 +254,20 @@ func (s *system) lift(n *Node, m *Message, list *kraft.Steps, out *steps) {
 		case kraft.ActionCrash:
 			next.forget()
 		}
-		if s.noteVoter(&next); next.Role != kraft.Leader && next.Change.pending() && !s.rules.KeepsChange {
+		s.noteVoter(&next)
+		if next.Role != kraft.Leader && next.Change.pending() && !s.rules.KeepsChange {
 			next.Change = Change{}
 		}
-		if next.keepImages(added); next.Fetching.Contents.End() == 0 {
+		next.keepImages(added)
+		if next.Fetching.Contents.End() == 0 {
 			next.Received = Image{}
 		}
 		to := out.Add()
 		to.Instance, to.Next, to.SendN, to.Keep, to.Observe = from.Instance, next, from.SendN, from.Keep, from.Observe && !n.Foreign
 		to.Violated, to.Reached = checkStep(a, n, &next)
 		for k, sent := range from.Sends[:from.SendN] {
-			if to.Sends[k].Msg = sent; sent.Kind == kraft.FetchSnapshot && sent.Records.End() > 0 {
+			to.Sends[k].Msg = sent
+			if sent.Kind == kraft.FetchSnapshot && sent.Records.End() > 0 {
 				to.Sends[k].Image = n.image(sent.Snapshot.End)
 			}
 			if n.Foreign && !sent.Response {

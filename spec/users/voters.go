@@ -149,7 +149,8 @@ func (s *system) write(t *changeStep, c *Change) bool {
 // finish answers the pending request with success if flags is Done, and otherwise with a timeout.
 func (t *changeStep) finish(flags ChangeFlags) {
 	t.answerJoiner()
-	if t.Change.Flags |= flags; flags != Done {
+	t.Change.Flags |= flags
+	if flags != Done {
 		t.Change = Change{}
 	}
 }

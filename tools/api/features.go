@@ -134,7 +134,8 @@ func (a *api) spell(t types.Type) string {
 		o := t.Obj()
 		name := qualified(o)
 		if o.Pkg() != nil && (!o.Exported() || !importable(o.Pkg())) {
-			if name = a.aliases[name]; name == "" {
+			name = a.aliases[name]
+			if name == "" {
 				name = "unexported"
 			}
 		}

@@ -48,7 +48,8 @@ func convert(paths []string, take func(*segments.Item) bool) (calls int, err err
 	for len(files) > 0 {
 		// Only recent batches are compared, so the nodes advance through the log together.
 		f := slices.MinFunc(files, func(a, b *oldFile) int { return cmp.Compare(a.turn(), b.turn()) })
-		if calls++; !f.pass(take) {
+		calls++
+		if !f.pass(take) {
 			break
 		}
 		if err := f.read(); err == io.EOF {
@@ -71,7 +72,8 @@ func (f *oldFile) turn() int64 {
 // pass passes the next call to take. A batch has no digest, so each of its records becomes a batch of its own.
 func (f *oldFile) pass(take func(*segments.Item) bool) bool {
 	e := f.next
-	if f.item.Call, f.item.Line = &e, f.lines.Line(); e.Action != event.Apply {
+	f.item.Call, f.item.Line = &e, f.lines.Line()
+	if e.Action != event.Apply {
 		return take(&f.item)
 	}
 	for i := range f.next.End - f.next.Base {
@@ -94,7 +96,8 @@ func (f *oldFile) read() error {
 		if err != nil {
 			return err
 		}
-		if line = bytes.TrimSpace(line); len(line) == 0 {
+		line = bytes.TrimSpace(line)
+		if len(line) == 0 {
 			continue
 		}
 		f.next = event.Event{}

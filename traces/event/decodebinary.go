@@ -355,7 +355,8 @@ func (d *binaryDecoder) logChange(l *LogChange) {
 	if flags&logAppended != 0 {
 		l.Appended = d.runs("log.appended")
 	}
-	if l.NoDigest = flags&logDigest == 0; !l.NoDigest {
+	l.NoDigest = flags&logDigest == 0
+	if !l.NoDigest {
 		l.Digest = d.digest("log.digest")
 	}
 }

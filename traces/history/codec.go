@@ -170,7 +170,8 @@ func (l *line) has(name string) bool { return l.seen&bitsOf(name) != 0 }
 func (l *line) decode(s *ndjson.Scanner, text []byte, of string) error {
 	*l = line{of: of}
 	s.Reset(text)
-	if l.seen = fields.Read(s, l); !s.Failed() {
+	l.seen = fields.Read(s, l)
+	if !s.Failed() {
 		l.complete(s, of)
 	}
 	s.End()
@@ -179,7 +180,8 @@ func (l *line) decode(s *ndjson.Scanner, text []byte, of string) error {
 
 // complete validates the parsed fields against the shape of the line's type.
 func (l *line) complete(s *ndjson.Scanner, of string) {
-	if s.Need(l.seen, 1, "type"); s.Failed() {
+	s.Need(l.seen, 1, "type")
+	if s.Failed() {
 		return
 	}
 	want, isOp := shapes[of][l.kind]

@@ -100,7 +100,8 @@ func (c *committed) take(log *uncommitted, e *event.Event) {
 		} else {
 			c.control = c.control.with(done)
 		}
-		if first.from = done.to; first.from == first.to {
+		first.from = done.to
+		if first.from == first.to {
 			log.runs = log.runs[1:]
 		}
 	}

@@ -34,7 +34,8 @@ func resolveAddresses(nodes map[int32]*node) {
 			if s.env.peer >= 0 && s.env.peer != id {
 				return false
 			}
-			if s.event.void = true; s.handler != nil {
+			s.event.void = true
+			if s.handler != nil {
 				s.handler.void = s.env.peer == id
 				s.handler.namesLeader(id)
 			}
@@ -85,7 +86,8 @@ func guessAddresses(nodes map[int32]*node, addresses map[string]int32) {
 					explained := min(count, max(surplus[plain(x, id)], 0))
 					score += explained - unexplained*(count-explained)
 				}
-				if score *= 2; !slices.Contains(named, id) && score > 0 {
+				score *= 2
+				if !slices.Contains(named, id) && score > 0 {
 					score++
 				}
 				if score > best {

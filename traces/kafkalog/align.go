@@ -136,7 +136,8 @@ func (k skew) alignWindow(received []*request, sent []*sentRequest, more bool) (
 		case j > 0 && cost[i][j] == cost[i][j-1]+costMissing: // if a sender's log ends early, its last requests are missing
 			j--
 		case i > 0 && j > 0 && cost[i][j] == cost[i-1][j-1]+k.cost(sent[i-1], received[j-1]):
-			if i, j = i-1, j-1; r+s > 0 {
+			i, j = i-1, j-1
+			if r+s > 0 {
 				sent[i].received = received[j]
 			}
 		default:

@@ -110,7 +110,8 @@ func (n *node) respond(l *logline.Entry, rest string) error {
 	case to.peer < 0:
 		return nil
 	}
-	if complete(&env.msg, &to); to.peer == n.id {
+	complete(&env.msg, &to)
+	if to.peer == n.id {
 		n.ownFetches[exchange{to.content(n.id, n.id), answerOf(&env.msg)}]++
 		return nil
 	}
@@ -160,7 +161,8 @@ func (n *node) answerLater(l *logline.Entry, rest string) error {
 	}
 	e := &recorded{at: where{first: l.Row}, void: true, parked: true}
 	e.Action, e.Inc = kraft.ActionHandleFetchRequest.String(), n.inc
-	if n.resumed = slices.Insert(n.resumed, 0, resumedFetch{peer, e}); n.cur == nil {
+	n.resumed = slices.Insert(n.resumed, 0, resumedFetch{peer, e})
+	if n.cur == nil {
 		n.cur = e
 	} else {
 		n.after = append(n.after, e)
@@ -256,7 +258,8 @@ const maxOpen = 10_000
 
 func (n *node) answer(l *logline.Entry, rest string) error {
 	env, err := payload(rest)
-	if n.end(); errors.Is(err, errNotRaft) {
+	n.end()
+	if errors.Is(err, errNotRaft) {
 		n.requestedChange(&env, rest)
 		return nil
 	}

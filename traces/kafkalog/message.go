@@ -114,7 +114,8 @@ func payload(text string) (envelope, error) {
 
 func (e *envelope) response(f *logline.Fields) error {
 	m := &e.msg
-	if e.failed = f.Int16("errorCode=") != 0; e.failed {
+	e.failed = f.Int16("errorCode=") != 0
+	if e.failed {
 		return f.Err
 	}
 	if m.Kind == event.FetchSnapshot {
@@ -128,7 +129,8 @@ func (e *envelope) response(f *logline.Fields) error {
 		m.Granted = m.Kind == event.Vote && f.Bool("voteGranted=")
 		if m.Kind == event.FetchSnapshot && m.Error == 0 {
 			m.Snapshot, m.Size, m.Position = snapshotID(f), f.Int64("size="), f.Int64("position=")
-			if m.Bytes = -1; f.Has("Records(size=") {
+			m.Bytes = -1
+			if f.Has("Records(size=") {
 				m.Bytes = f.Int64("Records(size=")
 			}
 		}

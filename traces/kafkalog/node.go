@@ -212,7 +212,8 @@ func (n *node) next(l *logline.Entry) (known bool, err error) {
 	if h == nil {
 		return !logline.OfProtocol(l.Logger) || slices.ContainsFunc(redundant, func(prefix string) bool { return strings.HasPrefix(l.Text, prefix) }), nil
 	}
-	if n.traced = n.traced || h.trace; n.failed != nil {
+	n.traced = n.traced || h.trace
+	if n.failed != nil {
 		if !n.traced || n.observed(n.id) {
 			return true, nil
 		}
@@ -243,7 +244,8 @@ func (n *node) repeats(l *logline.Entry) bool {
 	}
 	if n.again {
 		same := l.When == n.last.when && l.Text == n.last.text
-		if n.again = !same && l.When <= n.last.when; same || n.again {
+		n.again = !same && l.When <= n.last.when
+		if same || n.again {
 			return true
 		}
 	}
@@ -309,7 +311,8 @@ func (n *node) end() {
 	if n.handling != nil && n.cur.Action == kraft.ActionHandleFetchRequest.String() && !n.handling.done {
 		n.cur.Args.Park = true
 	}
-	if n.cur.State = n.known; n.cur.is(kraft.ActionFlush) {
+	n.cur.State = n.known
+	if n.cur.is(kraft.ActionFlush) {
 		n.cur.State.Flushed, n.cur.State.Has = n.known.LogEnd, n.known.Has|event.HasFlushed
 	} else if n.cur.is(kraft.ActionInstallSnapshot) && n.cur.at.hw != 0 { // the snapshot's voters have been read
 		n.showVoters()

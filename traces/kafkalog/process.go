@@ -79,12 +79,14 @@ func (n *node) completeRestarts() {
 			p.log = n.processes[next].log
 		}
 		e := p.restart
-		if e.void = e.State.Role == ""; e.void { // the process failed to start
+		e.void = e.State.Role == ""
+		if e.void { // the process failed to start
 			continue
 		}
 		e.State.Has |= p.log.Has
 		e.State.LogEnd, e.State.LastEpoch = p.log.LogEnd, p.log.LastEpoch
-		if e.shown = (shown{latest: p.snapshot.End, logStart: p.logStart}); p.snapshot.End > 0 {
+		e.shown = (shown{latest: p.snapshot.End, logStart: p.logStart})
+		if p.snapshot.End > 0 {
 			e.State.Has |= event.HasLogStart | event.HasSnapshot
 			e.State.LogStart, e.State.Snapshot = p.logStart, p.snapshot
 		}

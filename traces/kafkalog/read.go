@@ -112,7 +112,8 @@ func (r *logReader) line(l *logline.Entry) {
 
 // take adds an entry of the raft layer to the trace.
 func (r *logReader) take(l *logline.Entry) error {
-	if r.log.Entries++; r.log.Entries > MaxEntries {
+	r.log.Entries++
+	if r.log.Entries > MaxEntries {
 		return l.Fail("more than %d lines of the raft layer: use logs of a shorter period", MaxEntries)
 	}
 	if l.Node < 0 {

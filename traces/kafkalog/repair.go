@@ -79,7 +79,8 @@ func repairPairs(nodes map[int32]*node) {
 			}
 		}
 		for _, r := range n.received {
-			if p.arrivals[r.events[0]] = r; r.done {
+			p.arrivals[r.events[0]] = r
+			if r.done {
 				p.answers[r.answers[0]] = r
 				p.spare[r.exchange(id)]++
 			}

@@ -20,8 +20,10 @@ func transition(text string, node int32) (s event.State, from string, err error)
 	if s, err = logline.StateOf(to, node); err != nil || !found {
 		return s, "", cmp.Or(err, errFrom)
 	}
-	if old, _, _ = strings.Cut(strings.TrimSpace(old), "("); old != "null" {
-		if from = logline.Roles[old]; from == "" {
+	old, _, _ = strings.Cut(strings.TrimSpace(old), "(")
+	if old != "null" {
+		from = logline.Roles[old]
+		if from == "" {
 			return s, "", fmt.Errorf("transition from unknown role %q", old)
 		}
 	}

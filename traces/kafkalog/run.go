@@ -112,7 +112,8 @@ func (log *Log) checkLeaders(nodes map[int32]*node, q *quorum) error {
 // add adds the events of one of a node's replicas to the trace.
 func (log *Log) add(n *node, replica int32, events []*recorded, q *quorum, names *replicas) {
 	events, doubt := addSnapshots(events)
-	if q.stateVoters(events); !q.dynamic && !q.upgraded {
+	q.stateVoters(events)
+	if !q.dynamic && !q.upgraded {
 		events = asStatic(events)
 	}
 	if doubt != nil {
@@ -123,7 +124,8 @@ func (log *Log) add(n *node, replica int32, events []*recorded, q *quorum, names
 	list, lines := slices.Grow(log.Events[replica], len(events)), slices.Grow(log.where[replica], len(events))
 	seq, inc, row := int64(0), int32(0), int64(0)
 	for _, e := range events {
-		if names.translate(e); e.Inc != inc {
+		names.translate(e)
+		if e.Inc != inc {
 			inc, seq = e.Inc, 0
 		}
 		seq, row = seq+1, max(row, e.at.first)
@@ -149,7 +151,8 @@ func (log *Log) describe(nodes map[int32]*node, q *quorum, names *replicas) {
 		if slices.Contains(run.Voters, id) {
 			continue
 		}
-		if run.Observers = append(run.Observers, id); nodes[id] != nil && !q.everVoters[id] {
+		run.Observers = append(run.Observers, id)
+		if nodes[id] != nil && !q.everVoters[id] {
 			run.Kafka.Brokers = append(run.Kafka.Brokers, id)
 		} else if host, isNew := names.newDisks[id]; isNew && !q.everVoters[host] {
 			run.Kafka.Brokers = append(run.Kafka.Brokers, id)

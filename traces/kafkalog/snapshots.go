@@ -30,7 +30,8 @@ func (n *node) showSnapshots(e *recorded, response *envelope) {
 	case m.Kind == event.FetchSnapshot:
 		e.shown.held = m.Snapshot.End
 	case m.Kind == event.Fetch:
-		if e.shown.latest = m.Snapshot.End; response.logStart > n.process().logStart {
+		e.shown.latest = m.Snapshot.End
+		if response.logStart > n.process().logStart {
 			e.shown.logStart = response.logStart
 		}
 	}
@@ -44,7 +45,8 @@ func (n *node) loading(l *logline.Entry, rest string) error {
 	if f.Err != nil {
 		return l.Fail("a snapshot: %w", f.Err)
 	}
-	if n.history, n.doubted = nil, nil; n.cur != nil && n.cur.is(kraft.ActionRestart) {
+	n.history, n.doubted = nil, nil
+	if n.cur != nil && n.cur.is(kraft.ActionRestart) {
 		n.process().snapshot, n.process().logStart = event.SnapshotID{End: end, Epoch: epoch}, start
 	} else {
 		n.stale, n.readEnd = false, end

@@ -26,7 +26,8 @@ func (n *node) startUnlogged(l *logline.Entry) error {
 // storedLeader handles a start without the leader's address. Kafka 3.9 omits that leader from its transition.
 func (n *node) storedLeader(l *logline.Entry, rest string) error {
 	f := logline.Fields{Text: rest}
-	if n.unreachable = new(f.Int32("leaderId=OptionalInt[")); f.Err != nil {
+	n.unreachable = new(f.Int32("leaderId=OptionalInt["))
+	if f.Err != nil {
 		return l.Fail("the stored leader: %w", f.Err)
 	}
 	return nil

@@ -141,7 +141,8 @@ func (n *node) listedVoters(e *recorded, state string) {
 		return
 	case !found, slices.Equal(listed, logline.IdsOf(n.current())): // only voters stand
 		n.usesVoters()
-		if e.voters, e.hasVoters = n.current(), found; n.stale {
+		e.voters, e.hasVoters = n.current(), found
+		if n.stale {
 			e.at.bug = knownBug{kraft.StaleVoterSet.ID, "state.voters"}
 		}
 		return
@@ -172,7 +173,8 @@ func (n *node) truncateVoters(end int64) {
 	}
 	first := n.history[i]
 	n.history = n.history[:i]
-	if n.showVoters(); i > 0 && first.offset == end && end == n.committed {
+	n.showVoters()
+	if i > 0 && first.offset == end && end == n.committed {
 		n.suspectEmptySet(&first)
 	}
 }
@@ -276,7 +278,8 @@ func quorumOf(nodes map[int32]*node) (*quorum, error) {
 	}
 	if len(records) > 0 {
 		first := slices.MinFunc(records, func(a, b voterRecord) int { return cmp.Compare(a.offset, b.offset) })
-		if q.dynamic = first.offset < 0 || q.initial == nil; q.dynamic {
+		q.dynamic = first.offset < 0 || q.initial == nil
+		if q.dynamic {
 			q.initial = first.voters
 		}
 		q.upgraded = !q.dynamic

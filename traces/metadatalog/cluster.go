@@ -259,7 +259,8 @@ func (j *validator) minISROf(t *topic) (all []int) {
 	all = append(j.limits[:0], min(n, now))
 	if t.had.base == j.now.Base {
 		for _, had := range t.had.replicas {
-			if had = min(n, had); !slices.Contains(all, had) {
+			had = min(n, had)
+			if !slices.Contains(all, had) {
 				all = append(all, had)
 			}
 		}

@@ -73,7 +73,8 @@ func (c *contents) apply(value []byte) {
 	case *records.ClientQuotaRecord:
 		id, value := r.Key, fmt.Append(nil, r.Value)
 		for _, e := range r.Entity {
-			if id += " " + e.EntityType; e.EntityName != nil {
+			id += " " + e.EntityType
+			if e.EntityName != nil {
 				id += "=" + *e.EntityName
 			}
 		}

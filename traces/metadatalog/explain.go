@@ -145,12 +145,14 @@ func (j *validator) explain(p *partition, old *leadership.Partition, r *records.
 	}
 	if r.Directories != nil && !moves { // before 4.3 a broker that named its directories cleared the ELR
 		to = base
-		if to.HasELR = false; try(joins, leadership.None, to) {
+		to.HasELR = false
+		if try(joins, leadership.None, to) {
 			return first
 		}
 	}
 	if kept := *old; old.Leader != leadership.None && old.ELR != 0 && !moves {
-		if kept.ELR = 0; same(&kept, is) {
+		kept.ELR = 0
+		if same(&kept, is) {
 			return reason{cause: cleared}
 		}
 	}

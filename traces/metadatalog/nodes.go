@@ -71,7 +71,8 @@ func (j *validator) listRegistrations(voters []Voter) {
 	for _, b := range j.brokers {
 		if b.registered {
 			r := b.registration
-			if r.State = "unfenced"; b.fenced {
+			r.State = "unfenced"
+			if b.fenced {
 				r.State = "fenced"
 			}
 			all = append(all, r)
@@ -137,7 +138,8 @@ func (j *validator) noteDirectories(p *partition, r *records.PartitionChangeReco
 		list := &j.report.ForeignDirectories
 		at := slices.IndexFunc(*list, func(f ForeignDirectory) bool { return f.Broker == b.id && f.Directory == dir.String() })
 		if at < 0 {
-			if at = len(*list); at == maxListed {
+			at = len(*list)
+			if at == maxListed {
 				continue
 			}
 			*list = append(*list, ForeignDirectory{Broker: b.id, Directory: dir.String(), Topic: p.topic.name, Partition: p.index, place: j.now})

@@ -43,7 +43,8 @@ func (f *file) batches() iter.Seq2[*records.Batch, error] {
 			r := records.NewReader(source)
 			for r.Position, problem = at, nil; problem == nil; at = r.Position {
 				var b *records.Batch
-				if b, problem = r.Next(); problem == io.EOF || problem == nil && !yield(b, nil) {
+				b, problem = r.Next()
+				if problem == io.EOF || problem == nil && !yield(b, nil) {
 					return
 				}
 			}
@@ -117,7 +118,8 @@ func (l *replica) batches(from int64, problem func(f *file, offset int64, err er
 				}
 				if err != nil {
 					problem(s, max(next, 0), err)
-					if exact = false; b != nil {
+					exact = false
+					if b != nil {
 						refused = *b
 					}
 					continue
@@ -180,7 +182,8 @@ func (f *file) verifySnapshot() error {
 		if err != nil {
 			return errors.New(strings.Replace(err.Error(), records.ErrTorn.Error(), "the snapshot is incomplete", 1))
 		}
-		if empty = false; b.Control {
+		empty = false
+		if b.Control {
 			if err := b.Records(func(e *records.Entry) bool {
 				open = controlType(e) == snapshotHeader || open && controlType(e) != snapshotFooter
 				return true

@@ -215,7 +215,8 @@ func (j *validator) noteElection(p *partition, old *leadership.Partition) {
 		e.Lost++
 	case p.Recovering == 1 && !old.ISR.Has(p.Leader) && !old.ELR.Has(p.Leader):
 		p.unclean = true
-		if e.Unclean++; len(j.report.Unclean) < maxListed {
+		e.Unclean++
+		if len(j.report.Unclean) < maxListed {
 			j.report.Unclean = append(j.report.Unclean, Election{p.topic.name, p.index, p.on.id(p.Leader), j.now})
 		}
 	case !old.ISR.Has(p.Leader) && old.ELR.Has(p.Leader):

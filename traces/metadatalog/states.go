@@ -32,14 +32,16 @@ func (r *Report) compareStates(ref *replica, others []*replica) {
 			r.Notes = append(r.Notes, fmt.Sprintf("%s and %s cannot be replayed to a common offset, so their metadata is not compared", l.Name, ref.Name))
 			continue
 		}
-		if compared++; mine == nil && theirs == nil { // equal records give equal states
+		compared++
+		if mine == nil && theirs == nil { // equal records give equal states
 			continue
 		}
 		if text := l.stateAt(mine, end).differences(ref.stateAt(theirs, end), l.Name, ref.Name); text != "" {
 			r.Differences, differing = append(r.Differences, Difference{l.Name, ref.Name, end, text}), append(differing, l)
 		}
 	}
-	if r.Compared = compared + 1; len(differing) > 1 && len(differing) == compared {
+	r.Compared = compared + 1
+	if len(differing) > 1 && len(differing) == compared {
 		for i := range differing {
 			d := &r.Differences[first+i]
 			d.Copy, d.Other = d.Other, d.Copy
@@ -175,7 +177,8 @@ func (s *state) change(record records.Record, value []byte) {
 	case *records.UnregisterBrokerRecord:
 		s.set("broker", fmt.Sprint(r.BrokerID), "", nil)
 	case *records.FeatureLevelRecord:
-		if s.set("feature", r.Name, r.Name, fmt.Append(nil, r.FeatureLevel)); r.FeatureLevel == 0 {
+		s.set("feature", r.Name, r.Name, fmt.Append(nil, r.FeatureLevel))
+		if r.FeatureLevel == 0 {
 			s.set("feature", r.Name, "", nil)
 		}
 	default:

@@ -237,7 +237,8 @@ func (p *printer) flush() {
 	for _, cells := range p.rows {
 		fmt.Fprintln(tw, "  "+strings.Join(cells, "\t"))
 	}
-	if p.rows = nil; p.err == nil {
+	p.rows = nil
+	if p.err == nil {
 		p.err = tw.Flush()
 	}
 }

@@ -137,7 +137,8 @@ func (j *validator) replay(r records.Record) {
 	if first < 0 {
 		first = j.dataEnd - j.controls
 	}
-	if j.runStart = -1; !j.snapshot {
+	j.runStart = -1
+	if !j.snapshot {
 		j.dataEnd, j.controls, j.recentControls = j.now.Offset+1, j.controls+j.recentControls, 0
 	}
 	switch r := r.(type) {

@@ -75,7 +75,8 @@ func (f *oldFile) pass(take func(*traces.Item) bool) (more bool, err error) {
 	// These files were written synchronously, so no process lacks more than its last step.
 	it := traces.Item{Node: next.Node, File: f.name, Line: next.number, Break: next.Process != f.process, AfterClose: true}
 	f.process = next.Process
-	if f.foreign--; f.foreign >= 0 {
+	f.foreign--
+	if f.foreign >= 0 {
 		it.Group = fmt.Sprint("unknown to node ", next.Node)
 	}
 	give := func(e entry.Entry) bool {

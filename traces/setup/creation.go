@@ -26,7 +26,8 @@ func (s *Stream) checkCreation(n *streamed, it *traces.Item) {
 	switch c := n.created; {
 	case it.Creation != nil:
 		action, n.created = it.Creation.Action, &created{action: it.Creation.Action}
-		if n.created.founders, why = decide(it.Creation); why == "" {
+		n.created.founders, why = decide(it.Creation)
+		if why == "" {
 			s.v.countCreation(action)
 		}
 	case c == nil:

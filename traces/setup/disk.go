@@ -31,11 +31,13 @@ func (v *validator) meta(s *state, m event.Meta) (out clusterid.Meta) {
 	case event.Unreadable:
 		return clusterid.Meta{Form: clusterid.Broken}
 	case event.V0: // version 0 with an id is equivalent to version 1
-		if out.Form = clusterid.V1; m.Cluster == "" {
+		out.Form = clusterid.V1
+		if m.Cluster == "" {
 			out.Form = clusterid.VersionZero
 		}
 	case event.V1:
-		if out.Form = clusterid.V1; m.Cluster == "" {
+		out.Form = clusterid.V1
+		if m.Cluster == "" {
 			out.Form = clusterid.WithoutID
 		}
 	default:
@@ -54,7 +56,8 @@ func (s *state) number(id string) uint8 {
 	}
 	i := slices.Index(s.names, id)
 	if i < 0 {
-		if i = slices.Index(s.names, ""); i >= 0 {
+		i = slices.Index(s.names, "")
+		if i >= 0 {
 			s.names[i] = id
 		} else {
 			i, s.names = len(s.names), append(s.names, id)
@@ -199,7 +202,8 @@ func (v *validator) failMeta(_ *node, s *state, e *event.Event) {
 	was := d.now
 	d.now = d.disk
 	v.enabled(e, v.onNode(clusterid.FailMeta, s, e.Dir, func(n *clusterid.Node) bool { return v.ids.FailMeta(n, min(e.Dir, 1)) }))
-	if d = &s.dirs[e.Dir]; was != d.disk {
+	d = &s.dirs[e.Dir]
+	if was != d.disk {
 		d.now = was
 	}
 }

@@ -65,7 +65,8 @@ func (v *validator) activate(_ *node, s *state, e *event.Event) {
 	s.rest, s.resting, s.writes = 0, false, *cmp.Or(e.Writes, &event.File{})
 	if writes {
 		s.rest = s.writes.Records - 1 // metadata.version
-		if total += s.writes.Records; v.boot.Transactions {
+		total += s.writes.Records
+		if v.boot.Transactions {
 			total += 2
 		}
 	}
@@ -123,7 +124,8 @@ func (v *validator) mayAppend(s *state, e *event.Event) (late bool) {
 // appendChunk validates a batch of bootstrap records that activation submits. The specification writes the
 // metadata.version record in one step, and all other records in another.
 func (v *validator) appendChunk(_ *node, s *state, e *event.Event) {
-	if s.idle = v.mayAppend(s, e); s.idle {
+	s.idle = v.mayAppend(s, e)
+	if s.idle {
 		return
 	}
 	before := s.c.Phase
@@ -179,7 +181,8 @@ func kindText(k bootstrap.Kind) string {
 }
 
 func (v *validator) appendOrdinary(_ *node, s *state, e *event.Event) {
-	if s.idle = v.mayAppend(s, e); s.idle {
+	s.idle = v.mayAppend(s, e)
+	if s.idle {
 		return
 	}
 	w := s.controller()

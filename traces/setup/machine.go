@@ -56,7 +56,8 @@ func (v *validator) begin(_ *node, s *state, e *event.Event) {
 // load makes the latest snapshot the base of the log. Its contents come from the records that the nodes reported,
 // or else from a state machine's image.
 func (v *validator) load(s *state, m event.Image) {
-	if s.base, s.baseIDs = v.snapshotAt(s.snapshot, v.cluster(m.Cluster)); s.base == (bootstrap.Image{}) {
+	s.base, s.baseIDs = v.snapshotAt(s.snapshot, v.cluster(m.Cluster))
+	if s.base == (bootstrap.Image{}) {
 		s.base.Version = v.ofLevel(m.Level)
 		s.base.Rest = s.base.Version
 	}

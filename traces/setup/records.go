@@ -69,7 +69,8 @@ func (r *records) image(end int64) (m event.Image, ok bool) {
 		case event.Abort:
 			m = stable
 		case event.MetaVersion:
-			if m.Level = one.Level; m.Level < idLevel {
+			m.Level = one.Level
+			if m.Level < idLevel {
 				m.Cluster = ""
 			}
 		case event.ClusterIDRec:

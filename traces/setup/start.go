@@ -85,7 +85,8 @@ func (v *validator) find(s *state, f *event.Found) {
 			}
 			found := v.meta(s, f.Dirs[i])
 			renamed := d.now
-			if renamed.Dir = found.Dir; f.Repaired && i == 0 && found == renamed { // a node that has lost its vote
+			renamed.Dir = found.Dir
+			if f.Repaired && i == 0 && found == renamed { // a node that has lost its vote
 				d.now, d.disk = found, found
 			} else if found != d.now {
 				fields = append(fields, name, was, v.metaText(s, found))

@@ -120,7 +120,8 @@ const maxContents = 200
 func (v *validator) content(f event.File) bootstrap.Content {
 	i := slices.Index(v.contents, f)
 	if i < 0 {
-		if i = len(v.contents); i == maxContents {
+		i = len(v.contents)
+		if i == maxContents {
 			panic(errBounds)
 		}
 		v.contents = append(v.contents, f)

@@ -43,7 +43,8 @@ func Begin(lo, hi int) bool {
 
 // Turn counts a loop iteration, and panics if an edit has made the loop infinite.
 func Turn() {
-	if turns++; turns > 100_000 {
+	turns++
+	if turns > 100_000 {
 		panic("infinite loop")
 	}
 }

@@ -64,7 +64,8 @@ func (t TLC) Check(ctx context.Context, scratch, config, module string, args ...
 func parseTLC(out string) (*TLCResult, error) {
 	res := &TLCResult{}
 	if v := tlcViolation.FindStringSubmatch(out); v != nil {
-		if res.Violated = v[1] + v[2]; res.Violated == "" {
+		res.Violated = v[1] + v[2]
+		if res.Violated == "" {
 			res.Violated = strings.TrimSuffix(strings.TrimPrefix(v[0], "Error: "), ".")
 		}
 		for _, s := range tlcStep.FindAllStringSubmatch(out, -1) {

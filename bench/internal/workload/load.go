@@ -213,7 +213,8 @@ func (r *run) client() {
 		}
 		err = r.call(ctx, value)
 		calls++
-		if ended = time.Now(); !ended.Before(r.from) {
+		ended = time.Now()
+		if !ended.Before(r.from) {
 			latencies, thought = append(latencies, ended.Sub(began)), thought+began.Sub(previous)
 		}
 	}
@@ -245,7 +246,8 @@ func (r *run) submitter() {
 		}
 		oldest := <-pending
 		err = cmp.Or(err, oldest.wait())
-		if now = time.Now(); !now.Before(r.from) {
+		now = time.Now()
+		if !now.Before(r.from) {
 			latencies = append(latencies, now.Sub(oldest.began))
 		}
 	}

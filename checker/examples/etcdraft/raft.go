@@ -239,7 +239,8 @@ func (me *Node) receive(e Envelope, votesTwice bool) {
 	case m.Type == Vote:
 		upToDate := slices.Compare([]int{m.LogTerm, m.Index}, []int{me.Log.Term(me.Last), me.Last}) >= 0
 		granted := (me.Vote == e.From || me.Vote == none && !me.KnowsLeader || votesTwice) && upToDate
-		if reply(Message{Type: VoteResp, Reject: !granted}); granted {
+		reply(Message{Type: VoteResp, Reject: !granted})
+		if granted {
 			me.Vote = e.From
 		}
 	case m.Type == VoteResp && me.Role == Candidate && !m.Reject:

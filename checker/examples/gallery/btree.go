@@ -61,7 +61,8 @@ func (t *Tree) leafOf(key uint8) PageID {
 				above = k
 			}
 		}
-		if at = p.Last; above > 0 {
+		at = p.Last
+		if above > 0 {
 			at = p.Children.Get(above)
 		}
 	}
@@ -133,7 +134,8 @@ func BTree(c *model.Config) *model.Model[Tree] {
 		}
 		return requests
 	}, func(t *Tree, r Request) bool {
-		if t.Request, t.Result, t.Next = r, "", r.Op; r.Op == "Update" {
+		t.Request, t.Result, t.Next = r, "", r.Op
+		if r.Op == "Update" {
 			t.Focus = t.leafOf(r.Key)
 		}
 		return true
@@ -149,13 +151,15 @@ func BTree(c *model.Config) *model.Model[Tree] {
 	}
 	step("Get", func(t *Tree) {
 		value, found := t.page(t.leafOf(t.Request.Key)).Values.Lookup(t.Request.Key)
-		if t.Next, t.Result = "Call", value; !found {
+		t.Next, t.Result = "Call", value
+		if !found {
 			t.Result = "missing"
 		}
 	})
 	step("Update", func(t *Tree) {
 		leaf := t.page(t.Focus)
-		if t.Next, t.Result, t.Focus = "Call", "error", 0; leaf.Keys.Has(t.Request.Key) {
+		t.Next, t.Result, t.Focus = "Call", "error", 0
+		if leaf.Keys.Has(t.Request.Key) {
 			leaf.Values.Put(t.Request.Key, t.Request.Value)
 			t.Result = "ok"
 		}
@@ -202,7 +206,8 @@ func BTree(c *model.Config) *model.Model[Tree] {
 	})
 	step("Add", func(t *Tree) {
 		leaf := t.page(t.Focus)
-		if t.Next, t.Result = "Call", "error"; leaf.Keys.Add(t.Request.Key) {
+		t.Next, t.Result = "Call", "error"
+		if leaf.Keys.Add(t.Request.Key) {
 			leaf.Values.Put(t.Request.Key, t.Request.Value)
 			t.Result = "ok"
 		}

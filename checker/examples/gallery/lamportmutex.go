@@ -31,7 +31,8 @@ func LamportMutex(c *model.Config) *model.Model[Mutex] {
 	m := model.New("lamportmutex", Mutex{[3]Process{{Clock: 1}, {Clock: 1}, {Clock: 1}}, model.Network[Note]{FIFO: true}}).Strict()
 	model.Action(m, "Request", all, func(s *Mutex, a model.Actor) bool {
 		p := &s.Processes[a]
-		if p.Acks[a] = true; !change(&p.Requests[a], 0, p.Clock) {
+		p.Acks[a] = true
+		if !change(&p.Requests[a], 0, p.Clock) {
 			return false
 		}
 		s.Network.Broadcast(a, all, Note{Time: p.Clock})
@@ -55,7 +56,8 @@ func LamportMutex(c *model.Config) *model.Model[Mutex] {
 	})
 	model.Action(m, "Leave", all, func(s *Mutex, a model.Actor) bool {
 		p := &s.Processes[a]
-		if p.Requests[a], p.Acks = 0, [3]bool{}; !change(&p.Inside, true, false) {
+		p.Requests[a], p.Acks = 0, [3]bool{}
+		if !change(&p.Inside, true, false) {
 			return false
 		}
 		s.Network.Broadcast(a, all, Note{Release: true})

@@ -22,7 +22,8 @@ func Peterson(c *model.Config) *model.Model[Lock] {
 		case announce, leave:
 			s.Wants[me] = line == announce
 		case giveWay:
-			if s.Turn = 1 - me; greedy {
+			s.Turn = 1 - me
+			if greedy {
 				s.Turn = me
 			}
 		}

@@ -63,14 +63,16 @@ func Raft(c *model.Config) *model.Model[Cluster] {
 			n.VotedFor = e.From
 			out.Send(e.From, RPC{Kind: "granted", Term: n.Term})
 		case rpc.Kind == "granted" && n.Role == "candidate":
-			if n.Votes.Add(e.From); 2*n.Votes.Len() > size {
+			n.Votes.Add(e.From)
+			if 2*n.Votes.Len() > size {
 				n.Role = "leader"
 			}
 		case rpc.Kind == "append":
 			n.Role, n.Log = "follower", rpc.Log
 			out.Send(e.From, RPC{Kind: "appended", Term: n.Term, Length: len(n.Log)})
 		case rpc.Kind == "appended" && n.Role == "leader":
-			if n.Votes.Add(e.From); 2*n.Votes.Len() > size {
+			n.Votes.Add(e.From)
+			if 2*n.Votes.Len() > size {
 				n.Commit = rpc.Length
 			}
 		}

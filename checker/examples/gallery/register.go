@@ -113,7 +113,8 @@ func PaxosRegister(c *model.Config) *model.Model[Register] {
 		if r.Decided || e.Body.Ballot != r.Ballot {
 			return false
 		}
-		if r.Promises.Put(e.From, e.Body.Accepted); r.Promises.Len() != majority {
+		r.Promises.Put(e.From, e.Body.Accepted)
+		if r.Promises.Len() != majority {
 			return true
 		}
 		var latest Ballot
@@ -139,7 +140,8 @@ func PaxosRegister(c *model.Config) *model.Model[Register] {
 		if r.Decided || e.Body.Ballot != r.Ballot {
 			return false
 		}
-		if r.Accepts.Add(e.From); r.Accepts.Len() == majority {
+		r.Accepts.Add(e.From)
+		if r.Accepts.Len() == majority {
 			r.Decided = true
 			out.Broadcast(Packet{Kind: "decided", Accepted: Accepted{r.Ballot, r.Proposal}})
 			out.Send(r.Proposal.Client, Packet{Kind: "stored"})

@@ -23,7 +23,8 @@ func TokenRing(c *model.Config) *model.Model[Counters] {
 	m := model.New("tokenring", initial...).Strict()
 	model.Action(m, "Pass", model.Range[model.Actor](n), func(s *Counters, i model.Actor) bool {
 		had := hasToken(s, int(i))
-		if s.Count[i] = s.Count[(int(i)+n-1)%n]; i == 0 {
+		s.Count[i] = s.Count[(int(i)+n-1)%n]
+		if i == 0 {
 			s.Count[0] = (s.Count[0] + 1) % uint8(values)
 		}
 		return had

@@ -25,7 +25,8 @@ func (r *run) noteTies(candidates []candidate) {
 				if !tied || maps.Equal(r.after(c.state, a, b), r.after(c.state, b, a)) {
 					continue
 				}
-				if r.ties.count++; r.ties.count == 1 {
+				r.ties.count++
+				if r.ties.count == 1 {
 					r.ties.first = fmt.Sprintf("%s:%d and %s:%d", r.streams[i].name, a.line, r.streams[j].name, b.line)
 				}
 				return

@@ -121,7 +121,8 @@ func (r *run) explain(candidates []candidate) string {
 				from[e] = c.state
 			}
 			r.Steps(c.state, e.action, func(s Step) {
-				if r.event = e; r.accept != nil && !r.accept(s) {
+				r.event = e
+				if r.accept != nil && !r.accept(s) {
 					return
 				}
 				all := append(misses[e], miss{c.state, s.Label(), r.differences(s, e)})
@@ -196,13 +197,15 @@ func (r *run) disabled(state string, e *event) string {
 	}
 	guard := ""
 	a.Select(func(s Step) bool {
-		if r.event = e; guard == "" && r.accept(s) {
+		r.event = e
+		if guard == "" && r.accept(s) {
 			guard = a.Disabled(s)
 		}
 		return false
 	})
 	r.Steps(state, e.action, func(Step) {})
-	if a.Select(nil); guard != "" {
+	a.Select(nil)
+	if guard != "" {
 		text += ", because its guard " + guard + " is false"
 	}
 	return text
@@ -215,7 +218,8 @@ func (r *run) enabled(state string, detailed int) string {
 	for action, name := range r.Actions() {
 		n := 0
 		r.Steps(state, action, func(s Step) {
-			switch n++; {
+			n++
+			switch {
 			case action == detailed && n <= most:
 				names = append(names, s.Label())
 			case n == 1:

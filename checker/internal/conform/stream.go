@@ -148,7 +148,8 @@ func IsTrace(log *Log) bool {
 func (s *stream) window(from, to int) error {
 	const remembered = 3
 	for ; s.first < from; s.first++ {
-		if s.recent = append(s.recent, s.events[0]); len(s.recent) > remembered {
+		s.recent = append(s.recent, s.events[0])
+		if len(s.recent) > remembered {
 			s.recent = append(s.recent[:0], s.recent[1:]...)
 		}
 		s.events = append(s.events[:0], s.events[1:]...)
@@ -211,7 +212,8 @@ func (s *stream) parse(line []byte) (_ *event, err error) {
 		return nil, fmt.Errorf("the line nests more than %d arrays or objects", maxDepth)
 	}
 	if line[0] != '{' || !gjson.Valid(e.text) {
-		if s.torn = s.unended && line[0] == '{' && json.NewDecoder(bytes.NewReader(line)).Decode(new(any)) == io.ErrUnexpectedEOF; s.torn {
+		s.torn = s.unended && line[0] == '{' && json.NewDecoder(bytes.NewReader(line)).Decode(new(any)) == io.ErrUnexpectedEOF
+		if s.torn {
 			return nil, nil
 		}
 		return nil, fmt.Errorf("the line is not a JSON object; log with slog.NewJSONHandler: %.80q", line)
@@ -224,7 +226,8 @@ func (s *stream) parse(line []byte) (_ *event, err error) {
 		return nil, err
 	}
 	named := false
-	if e.action, named = s.messages.action(message); !named {
+	e.action, named = s.messages.action(message)
+	if !named {
 		return nil, nil
 	}
 	return e, nil

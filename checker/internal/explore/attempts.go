@@ -86,7 +86,8 @@ func (e *tuples) sendBlocked(t *Tuple, message uint32, step *stepSends) (busy, f
 		if route.Conn != 0 && slices.Contains(conns, route.Conn) {
 			return true, false
 		}
-		if conns = append(conns, route.Conn); !route.Immediate {
+		conns = append(conns, route.Conn)
+		if !route.Immediate {
 			inFlight++
 		}
 	}

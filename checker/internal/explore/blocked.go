@@ -89,7 +89,8 @@ func (s *interned) blockableSteps(process, message uint32) []blockable {
 		for _, at := range s.attemptsOf(contract.ActionID(a), process, message) {
 			c := blockable{action: contract.ActionID(a), bound: -1, budget: at.Budget, stepSends: at.stepSends}
 			if len(at.Refused) > 0 {
-				if c.bound = slices.Index(s.info.Bounds, at.Refused[0].Name); c.bound < 0 || len(at.Refused) > 1 {
+				c.bound = slices.Index(s.info.Bounds, at.Refused[0].Name)
+				if c.bound < 0 || len(at.Refused) > 1 {
 					continue
 				}
 			}

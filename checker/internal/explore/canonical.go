@@ -188,7 +188,8 @@ func (w *tupleWorker) leastImage(t *Tuple, parts *orbitsOf, marks *[maxMoved]uin
 		case fp == r.fp:
 			best, u := *t, *t
 			w.image(&best, parts, r.perm)
-			if w.image(&u, parts, int(k)); u == best {
+			w.image(&u, parts, int(k))
+			if u == best {
 				r.fixed++
 			} else if w.contentLess(&u, &best) {
 				r = representative{fp, int(k), 1}

@@ -34,7 +34,8 @@ func (w *tupleWorker) check(t *Tuple, hint uint32) (violated contract.PropSet) {
 		if *slot != key {
 			p := w.sys.checkOne(w.outlines.At(seen[i]), w.ghosts.At(t.ghost()))
 			w.bits.require("CheckOne", p, contract.PropSet{})
-			if violated = violated.Or(p); !p.Any() {
+			violated = violated.Or(p)
+			if !p.Any() {
 				*slot = key
 			}
 		}
@@ -49,7 +50,8 @@ func (w *tupleWorker) check(t *Tuple, hint uint32) (violated contract.PropSet) {
 			if *slot != key {
 				p := w.sys.checkPair(w.outlines.At(seen[i]), w.outlines.At(seen[j]))
 				w.bits.require("CheckPair", p, contract.PropSet{})
-				if violated = violated.Or(p); !p.Any() {
+				violated = violated.Or(p)
+				if !p.Any() {
 					*slot = key
 				}
 			}

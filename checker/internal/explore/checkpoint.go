@@ -349,10 +349,12 @@ func (s *search) manifest() *manifest {
 		m.More = &moreResults{s.known.More, s.reached.More, [64]finding(s.found[64:])}
 	}
 	_, m.Unreduced = s.orbits()
-	if m.Behaviour = s.behaviour(); !s.otherBuild() {
+	m.Behaviour = s.behaviour()
+	if !s.otherBuild() {
 		m.Build = thisBuild()
 	}
-	if m.Oversized = s.hasOversized(); m.Model.Canonical != "" {
+	m.Oversized = s.hasOversized()
+	if m.Model.Canonical != "" {
 		m.Format = checkpointFormat
 	} else if m.Oversized || m.Model.Encoding != "" {
 		m.Format = 3

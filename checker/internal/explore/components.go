@@ -120,7 +120,8 @@ func (s *dictionary) enter(c *component, id uint32, position int, x value, h uin
 		p := s.processes.Grow(id)
 		p.hash, p.position = h, uint8(position)
 		for of := range contract.NumSights {
-			if p.outline[of] = id; s.sys.outline != nil {
+			p.outline[of] = id
+			if s.sys.outline != nil {
 				s.sys.outline(s.outline, x, of)
 				seen := c.cleared(s.outline)
 				p.outline[of] = s.outlines.Intern(store.HashBytes(seen, seedOutline), seen)

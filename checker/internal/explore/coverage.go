@@ -35,7 +35,8 @@ type actionMeter struct {
 func (t *actionMeter) begin(depth int) {
 	t.depth = depth
 	t.timing = t.states%timedStates == 0
-	if t.states++; t.timing {
+	t.states++
+	if t.timing {
 		t.last = time.Now()
 	}
 }
@@ -74,7 +75,8 @@ func (t *actionMeter) end() {
 
 func (t *actionMeter) beginDrain() {
 	t.drainTimed = t.drains%timedDrains == 0
-	if t.drains++; t.drainTimed || t.timing {
+	t.drains++
+	if t.drainTimed || t.timing {
 		t.drained = time.Now()
 	}
 }

@@ -154,7 +154,8 @@ func (d *depthSearch) push(depth uint32) (fresh int) {
 			v, _ := d.Check(k)
 			violated = violated.Or(v)
 		}
-		if violated = violated.Without(d.known); violated.Any() {
+		violated = violated.Without(d.known)
+		if violated.Any() {
 			d.recordViolation(violated, k.Edge)
 		}
 		wanted := isNew

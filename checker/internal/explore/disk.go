@@ -83,7 +83,8 @@ func containsKey(slots []uint64, key uint64) bool {
 		if v := slots[i]; v == key || v == 0 {
 			return v == key
 		}
-		if i++; i == len(slots) {
+		i++
+		if i == len(slots) {
 			i = 0
 		}
 	}

@@ -45,7 +45,8 @@ func forecast(levels []uint64) (low, high float64, ok bool) {
 	next := float64(levels[n-1])
 	for range 1000 {
 		growth -= slowing
-		if next *= math.Exp(growth); next < 1 {
+		next *= math.Exp(growth)
+		if next < 1 {
 			break
 		}
 		rest += next

@@ -38,7 +38,8 @@ func (w *tupleWorker) request(out *Sink[Tuple], f *frame, i int, e *transition, 
 		} else {
 			w.emitPair(out, f, i, e, e.next, a.next, sum, hint)
 		}
-		if known = a.next; a.out[0] == 0 {
+		known = a.next
+		if a.out[0] == 0 {
 			continue
 		}
 		listed := w.deliverList(e.next, a.out[0])
@@ -56,7 +57,8 @@ func (w *tupleWorker) request(out *Sink[Tuple], f *frame, i int, e *transition, 
 				continue
 			}
 			out.Within[a.action] += out.weight
-			if w.countInner(out, b); b.next == e.next {
+			w.countInner(out, b)
+			if b.next == e.next {
 				out.raw().countOnly(e.action)
 			} else {
 				w.emitPair(out, f, i, e, b.next, a.next, sum+b.delta, hint|b.hint(i))

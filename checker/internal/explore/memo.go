@@ -80,7 +80,8 @@ type arena struct {
 func (a *arena) store(list []transition, bounded uint32) listing {
 	mask, ok := a.maskIndex[bounded]
 	if !ok {
-		if mask = listing(len(a.maskIndex)); mask == 1<<19 {
+		mask = listing(len(a.maskIndex))
+		if mask == 1<<19 {
 			panic(fmt.Errorf("checker: more than %d combinations of bounds", mask))
 		}
 		a.maskIndex[bounded], *a.masks.Grow(uint32(mask)) = mask, bounded
@@ -145,7 +146,8 @@ func (m *memo) get(key uint64) listing {
 // put adds a key, which must be nonzero and not yet in the map.
 func (m *memo) put(key uint64, list listing) {
 	entries := *m.entries.Load()
-	if m.n++; 2*m.n > len(entries) {
+	m.n++
+	if 2*m.n > len(entries) {
 		larger := make([]memoEntry, 2*len(entries))
 		for _, e := range entries {
 			if e.key != 0 {

@@ -117,7 +117,8 @@ func specFrames() (list []runtime.Frame) {
 	frames, panicking := runtime.CallersFrames(pcs[:runtime.Callers(0, pcs)]), false
 	for more := true; more && len(list) < limit; {
 		var f runtime.Frame
-		switch f, more = frames.Next(); {
+		f, more = frames.Next()
+		switch {
 		case strings.HasPrefix(f.Function, "runtime.") || strings.HasPrefix(f.Function, "internal/"):
 			panicking = panicking || f.Function == "runtime.gopanic"
 		case !panicking:

@@ -209,7 +209,8 @@ func (s *survey) count(last contract.ActionID, ref store.Ref) (c actionCounts) {
 	c[last]++
 	for r := ref; r.Parent() != store.Initial; {
 		o := r.Parent()
-		if r = s.log[o]; r.Parent() != store.Initial {
+		r = s.log[o]
+		if r.Parent() != store.Initial {
 			c[s.actions[o]]++
 		}
 	}

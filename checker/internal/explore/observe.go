@@ -52,7 +52,8 @@ func (w *tupleWorker) callObserve(t *Tuple, actor int, old uint32) (uint32, cont
 	copy(w.ghosts.raw(w.ghost), before)
 	violated := w.sys.observe(w.ghost, &w.view)
 	w.bits.require("Observe", violated, contract.PropSet{})
-	if w.calls++; w.calls <= inspectFirst || w.calls%256 == 0 {
+	w.calls++
+	if w.calls <= inspectFirst || w.calls%256 == 0 {
 		w.inspectObserve(t, old, violated)
 	}
 	if bytes.Equal(w.ghosts.cleared(w.ghost), before) {

@@ -47,7 +47,8 @@ func (s *dictionary) internOrbit(c *component, position int, x value) uint32 {
 	members, images := make([]member, 0, len(y.perms)), make([]image, len(y.perms))
 	for k, p := range y.perms {
 		v, to := c.newValue(), 0
-		if s.sys.permute[c.kind](v, p, x); c.kind == processKind {
+		s.sys.permute[c.kind](v, p, x)
+		if c.kind == processKind {
 			to = int(p[position])
 		}
 		h := c.hash(to, c.cleared(v))

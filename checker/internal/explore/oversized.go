@@ -64,7 +64,8 @@ func (l *attachmentLog) block(at int64) []byte {
 func (l *attachmentLog) Write(b []byte) (int, error) {
 	for rest := b; len(rest) > 0; {
 		n := copy(l.block(l.size), rest)
-		if rest, l.size = rest[n:], l.size+int64(n); l.file != nil && l.size%blockBytes == 0 {
+		rest, l.size = rest[n:], l.size+int64(n)
+		if l.file != nil && l.size%blockBytes == 0 {
 			if err := l.file.Write(l.blocks[0]); err != nil {
 				return 0, err
 			}
@@ -147,7 +148,8 @@ func (a *attachments) promote() error {
 		return nil
 	}
 	a.current, a.next = a.next, a.current
-	if a.next.size = 0; a.next.file != nil {
+	a.next.size = 0
+	if a.next.file != nil {
 		return a.next.file.Reset()
 	}
 	return nil
@@ -159,7 +161,8 @@ func (a *attachments) usage() (memory, disk uint64) {
 		if l == nil {
 			break
 		}
-		if memory += uint64(len(l.blocks)) * blockBytes; l.file != nil {
+		memory += uint64(len(l.blocks)) * blockBytes
+		if l.file != nil {
 			disk += uint64(l.file.Size)
 		}
 	}

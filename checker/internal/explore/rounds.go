@@ -124,7 +124,8 @@ func (w *worker) addToBatch(b *batch) {
 		i := bits.TrailingZeros64(mask)
 		r := k.refs[i]
 		refs = binary.AppendUvarint(binary.AppendUvarint(refs, uint64(r.Parent()-parent)), uint64(r.Edge()))
-		if parent = r.Parent(); w.hinted != nil {
+		parent = r.Parent()
+		if w.hinted != nil {
 			refs = binary.AppendUvarint(refs, uint64(k.hints[i]))
 		}
 		if d := w.outbox.detached; d != nil {
@@ -259,13 +260,15 @@ func (w *worker) merge(batches []arrival) {
 // receive inserts the next n states of a batch.
 func (w *worker) receive(a *arrival, n int) {
 	k := w.sink
-	if a.states = w.codec.UnpackAll(a.states, a.last, k.states.Prefix(n)); a.states == nil {
+	a.states = w.codec.UnpackAll(a.states, a.last, k.states.Prefix(n))
+	if a.states == nil {
 		panic(errMessage)
 	}
 	a.read += n
 	for i := range n {
 		a.parent += store.Ordinal(a.refs.number())
-		if k.refs[i] = store.MakeRef(a.parent, uint32(a.refs.number())); w.hinted != nil {
+		k.refs[i] = store.MakeRef(a.parent, uint32(a.refs.number()))
+		if w.hinted != nil {
 			k.hints[i] = uint32(a.refs.number())
 		}
 		if d := w.outbox.detached; d != nil {

@@ -593,7 +593,8 @@ func (s *search) expandSome(w *worker) {
 		}
 		s.taken.Add(1)
 		w.expand(s.level[i])
-		if s.level[i] = nil; yields {
+		s.level[i] = nil
+		if yields {
 			runtime.Gosched()
 		}
 		if s.opt.MaxDistinct > 0 && s.distinctNow() > 2*s.opt.MaxDistinct {

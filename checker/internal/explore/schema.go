@@ -96,7 +96,8 @@ func formerSchema(info *contract.Info, types []field, digest uint32) (*schema, e
 		for _, actions := range [][]string{c.Actions, slices.DeleteFunc(slices.Clone(c.Actions), added)} {
 			for n := len(c.Properties); ; n-- {
 				earlier := c
-				if earlier.Actions, earlier.Properties = actions, c.Properties[:n]; earlier.digest() == digest {
+				earlier.Actions, earlier.Properties = actions, c.Properties[:n]
+				if earlier.digest() == digest {
 					return &earlier, nil
 				}
 				if n == 0 || !c.Properties[n-1].Added {

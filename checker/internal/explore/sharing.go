@@ -53,7 +53,8 @@ func (s *search) watchSharing() func() {
 	}
 	before := memoryHash(reflect.ValueOf(s.spec.Original), depth)
 	return func() {
-		if s.serial = memoryHash(reflect.ValueOf(s.spec.Original), depth) != before; s.serial && s.opt.Notes != nil {
+		s.serial = memoryHash(reflect.ValueOf(s.spec.Original), depth) != before
+		if s.serial && s.opt.Notes != nil {
 			fmt.Fprintf(s.opt.Notes, "%s: using one worker, since Next or Check writes to the specification's own fields; use local variables instead\n", s.info.Name)
 		}
 	}

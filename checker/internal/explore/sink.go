@@ -104,7 +104,8 @@ func (k *Sink[S]) Commit(process int, i contract.Instance, violated, reached con
 	k.refs[n%ringSize] = store.MakeRef(k.parent, k.Edge)
 	k.fired[i.Action]++
 	k.Edge++
-	if k.n = n + 1; n+1 == ringSize {
+	k.n = n + 1
+	if n+1 == ringSize {
 		k.w.drain()
 	}
 }

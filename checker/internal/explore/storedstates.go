@@ -80,7 +80,8 @@ func (s *search) restoreStoredChunk(r *bufio.Reader, ordinal store.Ordinal, size
 	from, stored := s.stateForm.asType().Codec(), make([]byte, s.stateForm.stored.Size)
 	var before State
 	for state := typ.New(); len(packed) > 0; ordinal++ {
-		if packed = from.Unpack(packed, stateAt(stored)); packed == nil {
+		packed = from.Unpack(packed, stateAt(stored))
+		if packed == nil {
 			return errors.New("a frontier chunk has an invalid state")
 		}
 		if err := s.stateForm.load(typ.Bytes(state), stored); err != nil {

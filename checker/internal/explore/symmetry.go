@@ -197,7 +197,8 @@ func realEdges(spec *Erased, canon func(State), edges []uint32) ([]uint32, error
 				canon(image)
 				return c.Violated == want.Violated && hasher(image) == hasher(want.State)
 			}
-			if at = slices.IndexFunc(list, func(c Successor) bool { return c.Instance.Action == want.Instance.Action && same(c) }); at < 0 {
+			at = slices.IndexFunc(list, func(c Successor) bool { return c.Instance.Action == want.Instance.Action && same(c) })
+			if at < 0 {
 				at = slices.IndexFunc(list, same) // the same step may be a different action in another process
 			}
 		}

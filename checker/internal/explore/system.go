@@ -117,14 +117,16 @@ func (c systemChecks[R, M, G]) observe(g *G, v *contract.View[R]) (violated cont
 }
 
 func (c systemChecks[R, M, G]) one(r *R, g *G) (violated contract.PropSet) {
-	if violated.First = c.sys.CheckOne(r, g); c.more != nil {
+	violated.First = c.sys.CheckOne(r, g)
+	if c.more != nil {
 		violated.More = c.more.CheckOneMore(r, g)
 	}
 	return violated
 }
 
 func (c systemChecks[R, M, G]) pair(a, b *R) (violated contract.PropSet) {
-	if violated.First = c.sys.CheckPair(a, b); c.more != nil {
+	violated.First = c.sys.CheckPair(a, b)
+	if c.more != nil {
 		violated.More = c.more.CheckPairMore(a, b)
 	}
 	return violated

@@ -90,7 +90,8 @@ func Retrace(spec *Erased, info *contract.Info, edges []uint32) ([]report.TraceS
 func retrace(spec *Erased, info *contract.Info, edges []uint32) (steps []report.TraceStep, c *Successor, err error) {
 	var state State
 	for _, edge := range edges {
-		if c = successorAt(spec, state, edge); c == nil {
+		c = successorAt(spec, state, edge)
+		if c == nil {
 			return nil, nil, NotRepeatable(info, "a step of a path is missing")
 		}
 		next := report.TraceStep{Process: -1, Step: "initial state", Traffic: c.Detail.Traffic}

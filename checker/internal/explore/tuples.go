@@ -209,7 +209,8 @@ func (w *tupleWorker) next(t *Tuple, out *Sink[Tuple]) {
 			l = p.whenFull
 			out.Met |= 1 << InFlightBit
 		}
-		if out.Met |= w.lists.bounds(l); l.len() > 0 {
+		out.Met |= w.lists.bounds(l)
+		if l.len() > 0 {
 			w.take(out, f, f, i, l, 0)
 		}
 	}
@@ -230,7 +231,8 @@ func (w *tupleWorker) next(t *Tuple, out *Sink[Tuple]) {
 		w.dropMessage(x, m.hash)
 		dst := int(m.route.Dst)
 		l := w.deliverList(t[dst&15], id)
-		if out.Met |= w.lists.bounds(l); l.len() > 0 {
+		out.Met |= w.lists.bounds(l)
+		if l.len() > 0 {
 			w.take(out, &w.dropped, f, dst, l, id)
 		}
 		w.takeNetworkSteps(out, id, m)
@@ -245,7 +247,8 @@ func (w *tupleWorker) takeBudgeted(t *Tuple, b contract.Budget, out *Sink[Tuple]
 		if l == 0 {
 			l = w.fillLocal(t[i], b)
 		}
-		if out.Met |= w.lists.bounds(l); l.len() == 0 {
+		out.Met |= w.lists.bounds(l)
+		if l.len() == 0 {
 			continue
 		}
 		if !charged {
@@ -323,7 +326,8 @@ func (w *tupleWorker) takeNetworkSteps(out *Sink[Tuple], id uint32, m *messageEn
 			continue
 		}
 		if a.n == 0 && a.budget == 0 && !w.explains {
-			if out.ring[out.n%ringSize] = w.dropped.t; !w.direct {
+			out.ring[out.n%ringSize] = w.dropped.t
+			if !w.direct {
 				w.commit(out, w.dropped.sum, 0, -1, a.instance, none, none)
 				continue
 			}

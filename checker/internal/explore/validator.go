@@ -89,8 +89,10 @@ func (v *Validator) Init(out *RawSink) {
 
 // Next emits the successors of s.
 func (v *Validator) Next(s State, out *RawSink) {
-	if v.wait--; v.wait < 0 {
-		if v.inspected++; v.inspected >= inspectFirst {
+	v.wait--
+	if v.wait < 0 {
+		v.inspected++
+		if v.inspected >= inspectFirst {
 			v.wait = inspectEvery
 		}
 		out.bits = v.Bits

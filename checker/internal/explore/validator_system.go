@@ -49,7 +49,8 @@ func (s *dictionary) record(q systemCall) {
 		s.samples.sent[a] = s.samples.sent[a] || e.sendN > 0
 		s.samples.filled[a] = s.samples.filled[a] || !s.samples.sent[a] && !isZero(s.messages.cleared(e.sends[0]))
 	}
-	if s.samples.total++; s.samples.total <= maxSamples || s.samples.total%256 == 0 {
+	s.samples.total++
+	if s.samples.total <= maxSamples || s.samples.total%256 == 0 {
 		q.steps = s.stepHashes()
 		s.samples.calls = append(s.samples.calls, q)
 	}

@@ -125,7 +125,8 @@ func (w *worker) expand(c *chunk) {
 	clear(w.typ.Bytes(w.unpacked))
 	for i := range c.n {
 		if i%batchSize == 0 {
-			if data = w.unpack(data, w.batch.Prefix(min(batchSize, c.n-i))); data == nil {
+			data = w.unpack(data, w.batch.Prefix(min(batchSize, c.n-i)))
+			if data == nil {
 				panic(&store.Fault{Cause: fmt.Errorf("a chunk of the frontier is damaged at or after state %d", i)})
 			}
 		}
@@ -136,7 +137,8 @@ func (w *worker) expand(c *chunk) {
 		}
 		if w.unchecked > 0 {
 			w.unchecked--
-			if w.spec.Next(state, k); k.newAction {
+			w.spec.Next(state, k)
+			if k.newAction {
 				k.newAction = false
 				w.reload(start, i, state)
 				w.valid.inspect(state)
@@ -224,7 +226,8 @@ func (w *worker) drain() {
 		pending = false
 	}
 	if w.outbox != nil {
-		if n = w.route(n); n == 0 {
+		n = w.route(n)
+		if n == 0 {
 			return
 		}
 	}

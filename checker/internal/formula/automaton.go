@@ -99,7 +99,8 @@ func (m *Automaton) node(f formula) int {
 
 // Build translates a phrase, or its negation, to formula nodes. The function atom numbers the predicates.
 func (m *Automaton) Build(p *Phrase, negated bool, atom func(*Phrase) int) int {
-	if m.built++; m.built > maxProgress {
+	m.built++
+	if m.built > maxProgress {
 		panic(&PredicateError{errors.New("the query is too large")})
 	}
 	sub := func(i int) int { return m.Build(p.Parts[i], negated, atom) }

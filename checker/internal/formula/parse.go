@@ -190,7 +190,8 @@ func (p *parser) splits(lo, hi int, ops ...string) []int {
 }
 
 func (p *parser) question(lo, hi int) (*Phrase, error) {
-	if p.deep++; p.deep > 4*maxNesting {
+	p.deep++
+	if p.deep > 4*maxNesting {
 		return nil, p.fail(p.place(lo), "operators are nested more than %d deep", 4*maxNesting)
 	}
 	defer func() { p.deep-- }()

@@ -123,7 +123,8 @@ func (a *action[S, P]) bind(w *Worker, id contract.ActionID) func() {
 				if w.accept != nil && !w.accept(unsafe.Pointer(&list[i])) {
 					continue
 				}
-				if *work = *fresh; w.short {
+				*work = *fresh
+				if w.short {
 					w.spare.ShortOwn = w.spare.ShortOriginal
 				} else if w.deep {
 					w.detachWork()
@@ -149,7 +150,8 @@ func (a *action[S, P]) bind(w *Worker, id contract.ActionID) func() {
 			if w.accept != nil && !w.accept(unsafe.Pointer(&list[i])) {
 				continue
 			}
-			if *work = *fresh; w.deep {
+			*work = *fresh
+			if w.deep {
 				w.detachWork()
 			}
 			enabled := byIndex && a.At(work, i) || !byIndex && step(work, list[i])

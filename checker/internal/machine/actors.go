@@ -117,11 +117,13 @@ func (d *Definition) locate(parts func(State) (nodes, network any)) (g *Group, n
 		if g.field < 0 {
 			return nil, 0, errors.New(`the nodes must be a whole array or slice that is a field of the state, with the tag model:"by=Actor" or model:"role"`)
 		}
-		if networkField = fieldAt(s, net); networkField < 0 {
+		networkField = fieldAt(s, net)
+		if networkField < 0 {
 			return nil, 0, errors.New("the network must be a field of the state")
 		}
 	}
-	if g.Name = d.typ.Field(g.field).Name; d.isRole(g) {
+	g.Name = d.typ.Field(g.field).Name
+	if d.isRole(g) {
 		first, total := d.roles()
 		g.First, g.Total = first[g.Name], total
 	}
@@ -230,7 +232,8 @@ func kindName(kind reflect.Value) string {
 
 // SetRole lets a search cache the action's steps.
 func (r *Rule) SetRole(role Role, g *Group, handle Handler) {
-	if r.role, r.group, r.handle = role, g, handle; role == Local && g.Count > 0 {
+	r.role, r.group, r.handle = role, g, handle
+	if role == Local && g.Count > 0 {
 		r.firstLocal = g.locals
 		g.locals += r.listed / g.Count
 	}

@@ -55,7 +55,8 @@ func (c *cache) prepareAssembler() {
 func (c *cache) assemble(s *parts) {
 	a, d := c.assembler, c.w.d
 	if a.frame != s.frame {
-		if a.frame = s.frame; !a.frame.decoded.IsValid() {
+		a.frame = s.frame
+		if !a.frame.decoded.IsValid() {
 			c.encoded = c.join(c.encoded[:0], &parts{frame: s.frame, nodes: s.nodes})
 			c.decode(a.frame, c.encoded, d.typ, d.codec)
 		}

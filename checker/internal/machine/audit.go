@@ -88,7 +88,8 @@ func newAudit(s setup, o explore.AuditOptions) *audit {
 	a := &audit{AuditOptions: o, setup: &s}
 	a.handlers, a.monitors = newClass(200_000, 8, 200_000), newClass(20_000, 2, 50_000)
 	a.verdicts, a.wholes = newClass(50_000, 1, 200_000), newClass(smallModel, 1, 30_000)
-	if a.sample.most = 2 * smallModel; !o.Tests {
+	a.sample.most = 2 * smallModel
+	if !o.Tests {
 		a.sample.most = 2 * examinedStates
 	}
 	return a
@@ -268,7 +269,8 @@ type auditor struct {
 func (a *audit) newAuditor() *auditor {
 	x := &auditor{audit: a, d: a.setup.d, caller: a.setup.newWorker(), renamer: a.setup.newWorker(), seen: map[uint64]bool{}}
 	x.ordered = map[string]bool{}
-	if x.caller.unnumbered, x.caller.scratch.Shuffle = true, true; x.caller.cache != nil {
+	x.caller.unnumbered, x.caller.scratch.Shuffle = true, true
+	if x.caller.cache != nil {
 		x.caller.cache.evaluator.scratch.Shuffle = true
 	}
 	if a.Symmetry {
@@ -283,7 +285,8 @@ func (x *auditor) testEarly(calls []cachedCall, claims []cachedVerdict) {
 	x.testCached(calls, claims)
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if x.early += time.Since(began); x.suspect != nil && !x.hasAllStates() {
+	x.early += time.Since(began)
+	if x.suspect != nil && !x.hasAllStates() {
 		panic(x.suspect)
 	}
 }

@@ -112,7 +112,8 @@ func (x *auditor) verdictOf(v cachedVerdict, reads reading) verdict {
 	c := x.caller.cache
 	c.enter(stringBytes(v.state))
 	s, table := c.current, &c.ofProperties
-	if s.messages = make([]*part, v.messages); v.ofBounds { // They are withheld, so only their number is read.
+	s.messages = make([]*part, v.messages)
+	if v.ofBounds { // They are withheld, so only their number is read.
 		table = &c.ofBounds
 	}
 	c.w.skipped = v.skipped
@@ -227,7 +228,8 @@ func (x *auditor) renameVerdict(v cachedVerdict) {
 		return verdict{bound: v.bound, violated: v.violated.And(x.Selected), reached: v.reached.And(x.Selected)}
 	}
 	visitOrbit(x, x.verdicts, v, x.meet(v.key()), func(image cachedVerdict, to renaming) (cachedVerdict, bool) {
-		if image.state = x.renamer.renamed(image.state, to); !x.meet(image.key()) {
+		image.state = x.renamer.renamed(image.state, to)
+		if !x.meet(image.key()) {
 			return image, false
 		}
 		switch found := x.verdictOf(image, v.reads); {

@@ -170,7 +170,8 @@ func (c *cache) deliveries(r *Rule, id contract.ActionID) {
 		if keeps {
 			removed = -1
 		}
-		if c.describe(r, id, m, m.to); r.group.monitor != nil {
+		c.describe(r, id, m, m.to)
+		if r.group.monitor != nil {
 			c.applyMonitored(r, e, m.to, c.envelopeOf(m), removed)
 		} else {
 			c.apply(e, m.to, removed)
@@ -205,7 +206,8 @@ func (c *cache) losses(r *Rule, id contract.ActionID) {
 // describe makes a message the argument of the next step.
 func (c *cache) describe(r *Rule, id contract.ActionID, m *part, actor int) {
 	s := &c.w.step
-	if s.Action, s.Args, s.Actor = id, 0, actor; c.numbered.encoded == nil {
+	s.Action, s.Args, s.Actor = id, 0, actor
+	if c.numbered.encoded == nil {
 		c.identify(r, m)
 	}
 }
@@ -235,7 +237,8 @@ func (c *cache) envelopeOf(m *part) State {
 // applyToParts is like apply, for any state.
 func (c *cache) applyToParts(e *effect, actor, removed int) {
 	next, s := &c.next, &c.w.step
-	if next.frame = c.current.frame; c.record != nil {
+	next.frame = c.current.frame
+	if c.record != nil {
 		next.frame = c.record.next
 	}
 	copy(next.nodes, c.current.nodes)

@@ -59,7 +59,8 @@ func (d *Definition) logSubject(drop dropped) conform.Subject {
 func (l *logSubject) IsArgument(action int, key string) bool {
 	is, ok := l.arguments[argumentKey{action, key}]
 	if !ok && action != conform.Stutter {
-		if is = l.ofArgument(l.rules[action], key) != nil; len(l.arguments) < 10_000 {
+		is = l.ofArgument(l.rules[action], key) != nil
+		if len(l.arguments) < 10_000 {
 			l.arguments[argumentKey{action, key}] = is
 		}
 	}
@@ -67,7 +68,8 @@ func (l *logSubject) IsArgument(action int, key string) bool {
 }
 
 func (l *logSubject) Select(accept func(conform.Step) bool) {
-	if l.accept, l.worker.accept = accept, l.try; accept == nil {
+	l.accept, l.worker.accept = accept, l.try
+	if accept == nil {
 		l.worker.accept = nil
 	}
 }
@@ -234,7 +236,8 @@ func (l *logSubject) getter(key string) func() reflect.Value {
 	}
 	get, ok := getters[key]
 	if !ok {
-		if get = l.ofArgument(l.rule, key); get == nil {
+		get = l.ofArgument(l.rule, key)
+		if get == nil {
 			get = l.ofState(key)
 		}
 		getters[key] = get

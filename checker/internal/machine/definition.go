@@ -297,7 +297,8 @@ func (d *Definition) encodeInitial() {
 	for _, state := range d.initial {
 		encoded = scratch.Append(encoded[:0], d.codec, state)
 		s := string(encoded)
-		if d.isStart[s] = true; len(d.isStart) > len(d.starts) {
+		d.isStart[s] = true
+		if len(d.isStart) > len(d.starts) {
 			d.starts = append(d.starts, s)
 		}
 	}

@@ -43,7 +43,8 @@ func (d *Definition) visitFields(state State, visit func(path string, v reflect.
 			if value.IndexedBy(f) != actorType || i >= field.Len() {
 				continue
 			}
-			if more = true; i < 0 {
+			more = true
+			if i < 0 {
 				continue
 			}
 			path := fmt.Sprint("n", actor)

@@ -24,7 +24,8 @@ func (c *cache) disassemble(state State, s *parts) {
 	for _, f := range c.assembler.ofFrame {
 		c.buffer = c.w.scratch.Append(c.buffer, f.codec, f.in(state))
 	}
-	if s.frame = c.current.frame; s.frame.plain != string(c.buffer) {
+	s.frame = c.current.frame
+	if s.frame.plain != string(c.buffer) {
 		s.frame = c.intern(&c.frames, c.buffer)
 	}
 }
@@ -41,7 +42,8 @@ func (c *cache) disassembleNodes(nodes State, g *Group, s *parts) {
 		actor, node := g.First+i, unsafe.Add(nodes, uintptr(i)*g.plain.Size())
 		p := c.current.nodes[actor]
 		if !g.plain.IsCopy(node, p.memory) {
-			if c.buffer = c.w.scratch.Append(c.buffer[:0], g.plain, node); p.plain != string(c.buffer) {
+			c.buffer = c.w.scratch.Append(c.buffer[:0], g.plain, node)
+			if p.plain != string(c.buffer) {
 				p = c.intern(&c.nodes[actor], c.buffer)
 			}
 		}

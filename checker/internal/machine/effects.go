@@ -98,7 +98,8 @@ func (c *cache) compute(r *Rule, actor int, argument State, earlier *effect) *ef
 	// The first steps are repeated more often, to notice a dependence on chance early.
 	const firstSteps, firstCalls, laterCalls, mapCalls = 256, 4, 2, 16
 	calls := laterCalls
-	if c.computed++; c.computed <= firstSteps {
+	c.computed++
+	if c.computed <= firstSteps {
 		calls = firstCalls
 	}
 	c.decoder.Shuffled = false

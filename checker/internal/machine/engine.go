@@ -65,7 +65,8 @@ func (d *Definition) newSubject(drop dropped) module.Subject {
 		numbered.parts, numbered.encoding, numbered.cacheBytes = parts, parts.name(), new(atomic.Int64)
 		return numbered.subject(size+size/8, live)
 	}
-	if numbered.dictionaries = value.NewDictionaries(d.codec); !numbered.dictionaries.Useful() {
+	numbered.dictionaries = value.NewDictionaries(d.codec)
+	if !numbered.dictionaries.Useful() {
 		return plain.subject(plainSize, live)
 	}
 	s.teach(numbered.dictionaries)
@@ -79,7 +80,8 @@ func (d *Definition) newSubject(drop dropped) module.Subject {
 
 // subject picks the smallest state type for encodings of the given size.
 func (s setup) subject(size int, live *contract.Liveness) module.Subject {
-	if s.large, s.workers = new(largeStates), new(sync.Pool); size < 32 {
+	s.large, s.workers = new(largeStates), new(sync.Pool)
+	if size < 32 {
 		return subjectOf(&spec[[4]uint64]{setup: s}, live)
 	} else if size < 96 {
 		return subjectOf(&spec[[12]uint64]{setup: s}, live)
@@ -88,7 +90,8 @@ func (s setup) subject(size int, live *contract.Liveness) module.Subject {
 }
 
 func subjectOf[W any](s *spec[W], live *contract.Liveness) module.Subject {
-	if s.size = len(bytesOf(new(W))); live == nil {
+	s.size = len(bytesOf(new(W)))
+	if live == nil {
 		return module.Plain[W](s)
 	}
 	return module.Plain[W](liveSpec[W]{s, live})

@@ -67,7 +67,8 @@ func (c *cache) noteCall(r *Rule, actor int, argument State, e *effect, frame *p
 		before.messages = c.current.messages[at : at+1]
 	}
 	call.state = string(before.appendTo(nil))
-	if j.calls = append(j.calls, call); len(j.calls) == journalEntries {
+	j.calls = append(j.calls, call)
+	if len(j.calls) == journalEntries {
 		j.flush()
 	}
 }
@@ -78,7 +79,8 @@ func (c *cache) resultOf(actor int, e *effect, frame *part) string {
 		return ""
 	}
 	after := parts{frame: frame, nodes: slices.Clone(c.current.nodes)}
-	if after.nodes[actor] = e.next; frame == nil {
+	after.nodes[actor] = e.next
+	if frame == nil {
 		after.frame = c.current.frame
 	}
 	for _, m := range e.sent {
@@ -93,7 +95,8 @@ func (c *cache) noteVerdict(t *verdictTable, s *parts, v verdict) {
 		return
 	}
 	c.encoded = (&parts{frame: s.frame, nodes: s.nodes}).appendTo(c.encoded[:0])
-	if j.claims = append(j.claims, cachedVerdict{t == &c.ofBounds, t.reads, string(c.encoded), len(s.messages), c.w.skipped, v}); len(j.claims) == journalEntries {
+	j.claims = append(j.claims, cachedVerdict{t == &c.ofBounds, t.reads, string(c.encoded), len(s.messages), c.w.skipped, v})
+	if len(j.claims) == journalEntries {
 		j.flush()
 	}
 }
@@ -104,7 +107,8 @@ func (j *journal) visit(state []byte) []byte {
 		return nil
 	}
 	j.expanding = state
-	if j.audit.sample.add(state); j.ended || !j.worker.d.terminal.Any() {
+	j.audit.sample.add(state)
+	if j.ended || !j.worker.d.terminal.Any() {
 		return nil
 	}
 	return state

@@ -21,7 +21,8 @@ type Observed struct {
 // AddMonitor declares the field of a monitor. show applies all of the group's monitors to a state.
 func (g *Group) AddMonitor(field func(State) any, show func(State, *Observed)) {
 	d := g.d
-	if d.change("a monitor"); g.Count == 0 {
+	d.change("a monitor")
+	if g.Count == 0 {
 		return
 	}
 	i := fieldAt(d.value(d.initial[0]), reflect.ValueOf(field(d.initial[0])))

@@ -54,7 +54,8 @@ func (c *cache) apply(e *effect, actor, removed int) {
 			c.applyToParts(e, actor, removed)
 			return
 		}
-		if s.Bound, s.Violated, s.Unsafe = v.bound, (contract.PropSet{}), false; s.Bound > 0 {
+		s.Bound, s.Violated, s.Unsafe = v.bound, (contract.PropSet{}), false
+		if s.Bound > 0 {
 			w.emit(s) // A search does not read its state.
 			return
 		}

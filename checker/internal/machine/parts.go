@@ -95,7 +95,8 @@ func (c *cache) intern(t *partTable, plain []byte) *part {
 	c.made++
 	p := &part{number: unnumbered, plain: string(plain), hash: store.HashWords([]uint64{c.made})}
 	below, found := slices.BinarySearch(t.dictionary, p.plain)
-	if p.rank = 2*below + 1; found {
+	p.rank = 2*below + 1
+	if found {
 		p.rank, p.number = p.rank+1, uint16(below+1)
 		t.byNumber[p.number] = p
 	}
@@ -121,7 +122,8 @@ func (c *cache) prepareMessage(p *part) {
 	p.to, p.link = int(to), binary.BigEndian.Uint64(link[:])
 	if uint(p.to) < uint(len(c.groupOf)) {
 		g := c.groupOf[p.to]
-		if p.receiver = g.receiver; g.HasKinds() {
+		p.receiver = g.receiver
+		if g.HasKinds() {
 			p.receiver = g.ReceiverOf(c.Kind(c.envelopeOf(p)))
 		}
 		if p.receiver == nil && c.w.reports {
@@ -135,7 +137,8 @@ func (c *cache) prepareMessage(p *part) {
 
 func (c *cache) prepareFrame(p *part) {
 	f := &frame{lossy: p.plain[0] != 0, duplicating: p.plain[1] != 0, fifo: p.plain[2] != 0, order: impliedOrder(p.plain)}
-	if f.regular = p.plain[faultBytes] == 0; !f.regular {
+	f.regular = p.plain[faultBytes] == 0
+	if !f.regular {
 		f.order = value.Order(p.plain[faultBytes] - 1)
 	}
 	rest := p.plain[frameHead:]
@@ -175,7 +178,8 @@ func insert(messages []*part, m *part, order value.Order) []*part {
 }
 
 func (p *part) appendTo(b []byte) []byte {
-	if b = append(b, byte(p.number), byte(p.number>>8)); p.number == unnumbered {
+	b = append(b, byte(p.number), byte(p.number>>8))
+	if p.number == unnumbered {
 		return p.appendPlain(b)
 	}
 	return b
@@ -284,7 +288,8 @@ func (c *cache) split(b []byte, s *parts) {
 			b = c.splitNetwork(b, s)
 		}
 	}
-	if s.frame = c.current.frame; s.frame == nil || s.frame.plain != string(c.buffer) {
+	s.frame = c.current.frame
+	if s.frame == nil || s.frame.plain != string(c.buffer) {
 		s.frame = c.intern(&c.frames, c.buffer)
 	}
 }
@@ -314,7 +319,8 @@ func (c *cache) splitNodes(b []byte, g *Group, s *parts) []byte {
 // splitNetwork also fills in the head of the frame in c.buffer.
 func (c *cache) splitNetwork(b []byte, s *parts) []byte {
 	b = b[copy(c.buffer, b[:faultBytes]):]
-	if s.messages = s.messages[:0]; b[0] == 0 {
+	s.messages = s.messages[:0]
+	if b[0] == 0 {
 		return b[1:]
 	}
 	if value.Order(b[0]-1) != impliedOrder(string(c.buffer[:faultBytes])) {

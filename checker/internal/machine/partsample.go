@@ -98,7 +98,8 @@ func (s *partSample) walk() (ok bool) {
 			if step.Bound > 0 || string(step.State) == state {
 				return
 			}
-			if steps++; s.random.IntN(steps) == 0 {
+			steps++
+			if s.random.IntN(steps) == 0 {
 				chosen = append(chosen[:0], step.State...)
 			}
 			if w.cache.made > before {

@@ -52,7 +52,8 @@ func (d *Definition) AddRefinement(abstract *Definition, mapping func(to, from S
 		orbits := map[string]bool{}
 		for _, state := range d.starts {
 			mapped := abstract.newState()
-			if mapping(mapped, d.Decode(stringBytes(state))); !abstract.isStart[string(abstract.Encode(mapped))] {
+			mapping(mapped, d.Decode(stringBytes(state)))
+			if !abstract.isStart[string(abstract.Encode(mapped))] {
 				orbits[d.orbitOf(stringBytes(state))] = true
 			}
 		}

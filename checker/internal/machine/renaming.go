@@ -18,7 +18,8 @@ func (d *Definition) renamings() (generators, others []renaming) {
 		of := func(image func(v int) int) renaming {
 			to := make(renaming, total)
 			for v := range to {
-				if to[v] = v; first <= v && v < first+n {
+				to[v] = v
+				if first <= v && v < first+n {
 					to[v] = first + image(v-first)
 				}
 			}

@@ -81,7 +81,8 @@ func (d *Definition) newRule(name string, typ reflect.Type, list unsafe.Pointer,
 		d.Fail("the argument of %s: %w", name, err)
 	}
 	for i := range listed {
-		if r.values = append(r.values, unsafe.Add(list, uintptr(i)*typ.Size())); r.actors {
+		r.values = append(r.values, unsafe.Add(list, uintptr(i)*typ.Size()))
+		if r.actors {
 			d.NameActors(actor(r.values[i]) + 1)
 		}
 	}
@@ -204,7 +205,8 @@ func (r *Rule) AddGuard(name string, guard any) {
 	if !r.typed.addGuard(guard) {
 		r.owner.Fail("guard %s of %s has type %T: want func(*%s) bool or func(*%[4]s, %s) bool", name, r.name, guard, r.owner.typ, r.typ)
 	}
-	if r.guards = append(r.guards, name); r.variant != nil {
+	r.guards = append(r.guards, name)
+	if r.variant != nil {
 		r.variant.typed.addGuard(guard)
 		r.variant.guards = r.guards
 	}

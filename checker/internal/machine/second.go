@@ -41,7 +41,8 @@ func (w *Worker) observe(state string, visit func(*Step)) (o outcome) {
 		w.effort += stepOverhead + len(s.State)
 		o.steps += store.HashBytes(s.State, 0) * (uint64(s.Action)<<8 | uint64(s.Bound)<<1 | 1)
 		if s.Bound == 0 || s.Unsafe {
-			if o.violated, o.reached = o.violated.Or(s.Violated), o.reached.Or(s.Reached); visit != nil {
+			o.violated, o.reached = o.violated.Or(s.Violated), o.reached.Or(s.Reached)
+			if visit != nil {
 				visit(s)
 			}
 		}

@@ -170,7 +170,8 @@ func (s *spec[W]) Next(from *W, out *checker.Sink[W]) {
 	s.step.State = emptied(s.slot)
 	state, j := s.unpack(from), s.stepper.journal
 	s.unchanged = j.visit(state)
-	if s.stepper.Next(state, s.emit); s.unchanged != nil {
+	s.stepper.Next(state, s.emit)
+	if s.unchanged != nil {
 		j.ended = true
 	}
 	if j != nil && s.stepper.reachedBySteps.Any() {
@@ -268,7 +269,8 @@ func (s *spec[W]) check(state *W) (violated, reached contract.PropSet) {
 		return s.checker.Check(s.unpack(state))
 	}
 	w := s.acquire()
-	if violated, reached = w.Check(s.unpack(state)); s.forked {
+	violated, reached = w.Check(s.unpack(state))
+	if s.forked {
 		s.checker = w
 	} else {
 		s.workers.Put(w)

@@ -40,7 +40,8 @@ func (s *stateSample) add(state []byte) {
 		return
 	}
 	s.entries = append(s.entries, sampledState{hash, len(s.bytes), len(s.bytes) + len(state)})
-	if s.bytes = append(s.bytes, state...); len(s.entries) <= s.most && len(s.bytes) <= mostBytes {
+	s.bytes = append(s.bytes, state...)
+	if len(s.entries) <= s.most && len(s.bytes) <= mostBytes {
 		return
 	}
 	s.most = min(s.most, largeSample) // The model is not small.

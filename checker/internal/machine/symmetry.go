@@ -24,7 +24,8 @@ func (d *Definition) countPermutations() int {
 
 // canonical returns the same state for all permutations of a state. It is valid until the next call.
 func (w *Worker) canonical(state []byte) []byte {
-	if w.preparePermuter(); w.cache != nil {
+	w.preparePermuter()
+	if w.cache != nil {
 		return w.cache.canonical(state)
 	}
 	return w.permuter.Canonical(state)
@@ -39,7 +40,8 @@ func (w *Worker) preparePermuter() {
 // renamed returns the image of a state under a renaming, which stays the permuter's current one.
 func (w *Worker) renamed(state string, to renaming) string {
 	w.preparePermuter()
-	if w.permuter.Set(to); w.cache == nil {
+	w.permuter.Set(to)
+	if w.cache == nil {
 		return string(w.permuter.Image(stringBytes(state)))
 	}
 	w.cache.enter(stringBytes(state))
@@ -141,9 +143,11 @@ func (c *cache) appendImage(b []byte) []byte {
 	}
 	next.frame, next.messages = e.is, next.messages[:0]
 	for actor, node := range s.nodes {
-		if e, known = c.imageOf(node); !known {
+		e, known = c.imageOf(node)
+		if !known {
 			c.buffer, _ = p.Append(c.buffer[:0], stringBytes(node.plain), c.groupOf[actor].permuted)
-			if e.actor = p.Moves(actorType, actor); uint(e.actor) >= uint(len(s.nodes)) {
+			e.actor = p.Moves(actorType, actor)
+			if uint(e.actor) >= uint(len(s.nodes)) {
 				panic("a symmetric Actor has no node")
 			}
 			e.is = c.intern(&c.nodes[e.actor], c.buffer)
@@ -151,7 +155,8 @@ func (c *cache) appendImage(b []byte) []byte {
 		next.nodes[e.actor] = e.is
 	}
 	for _, m := range s.messages {
-		if e, known = c.imageOf(m); !known {
+		e, known = c.imageOf(m)
+		if !known {
 			c.buffer, _ = p.Append(c.buffer[:0], stringBytes(m.plain), c.permuted.message)
 			e.is = c.intern(&c.messages, c.buffer)
 		}

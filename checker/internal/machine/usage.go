@@ -191,8 +191,10 @@ func (u *usage) randomStep(state string, random *rand.Rand) (next pathState, ok 
 			if received != nil {
 				weight = weightOfReceiving
 			}
-			if total += weight; random.IntN(total) < weight {
-				if next = (pathState{state: string(s.State)}); received != nil {
+			total += weight
+			if random.IntN(total) < weight {
+				next = (pathState{state: string(s.State)})
+				if received != nil {
 					next.received = new(received(s.argument))
 				}
 			}

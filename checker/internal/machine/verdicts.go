@@ -168,7 +168,8 @@ func (c *cache) learnVerdict(t *verdictTable, s *parts) *verdict {
 			return &whole
 		}
 		for ; v != whole; v = c.try(t, s, t.reads) {
-			if t.reads++; t.reads == readsMessages {
+			t.reads++
+			if t.reads == readsMessages {
 				v = whole
 				break
 			}
@@ -221,7 +222,8 @@ func (c *cache) private() State {
 	if c.mark == 0 {
 		return w.begin()
 	}
-	if w.assign(w.work, c.assembler.state); w.deep {
+	w.assign(w.work, c.assembler.state)
+	if w.deep {
 		w.scratch.Reset()
 		w.scratch.Detach(w.codec, w.work)
 	}

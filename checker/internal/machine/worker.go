@@ -142,7 +142,8 @@ func (w *Worker) prepareCopies() {
 
 // begin makes work a copy of the state.
 func (w *Worker) begin() State {
-	if w.assign(w.work, w.fresh); w.spared {
+	w.assign(w.work, w.fresh)
+	if w.spared {
 		w.spare.Restore()
 	} else if w.deep {
 		w.copyTo(w.work, workRole)
@@ -163,7 +164,8 @@ func (w *Worker) detachWork() {
 }
 
 func (w *Worker) copyTo(s State, role int) State {
-	if w.assign(s, w.parent); w.deep {
+	w.assign(s, w.parent)
+	if w.deep {
 		w.scratch.Role = role
 		w.scratch.Detach(w.codec, s)
 	}
@@ -294,7 +296,8 @@ func (w *Worker) checkExcluded(s *Step) {
 	violates := false
 	for i := range w.d.properties {
 		if p := &w.d.properties[i]; p.Kind != contract.Sometimes && !p.Terminal && w.violatesBeyondBound(p, s) {
-			if violates = true; p.State == nil {
+			violates = true
+			if p.State == nil {
 				s.Violated = s.Violated.With(i)
 			}
 		}

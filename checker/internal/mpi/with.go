@@ -94,14 +94,16 @@ func (w *world) Exchange(send [][]byte) ([][]byte, error) {
 			b = nil // this rank's own message bypasses MPI
 		}
 		sendSizes[to], sendAt[to] = C.int(len(b)), C.int(len(w.sent))
-		if w.sent = append(w.sent, b...); len(w.sent) > math.MaxInt32 {
+		w.sent = append(w.sent, b...)
+		if len(w.sent) > math.MaxInt32 {
 			return nil, errTooLarge
 		}
 	}
 	C.exchange_sizes(&sendSizes[0], &receiveSizes[0])
 	total := 0
 	for from, n := range receiveSizes {
-		if receiveAt[from], total = C.int(total), total+int(n); total > math.MaxInt32 {
+		receiveAt[from], total = C.int(total), total+int(n)
+		if total > math.MaxInt32 {
 			return nil, errTooLarge
 		}
 	}

@@ -136,7 +136,8 @@ func openRun(dir string, want Run) (*run, error) {
 	}
 	first, got, err := readIndex(f, path)
 	if err == nil {
-		if got.File = want.File; got != want {
+		got.File = want.File
+		if got != want {
 			err = &CorruptError{path, -1, fmt.Sprintf("the file has %d keys, %d bytes and checksum %08x; the manifest records %d, %d and %08x",
 				got.Keys, got.Bytes, got.Checksum, want.Keys, want.Bytes, want.Checksum)}
 		}
@@ -287,7 +288,8 @@ func (r *run) worthReading(page int, keys []uint64) int {
 		if next-last > gapPages+1 {
 			break
 		}
-		if last = next; last+1 == limit {
+		last = next
+		if last+1 == limit {
 			break
 		}
 	}

@@ -80,7 +80,8 @@ func (t *Table) AddExact(key, place uint64, same func(place uint64) bool) bool {
 		if (v^slot)&^placeMask == 0 && same(v&placeMask) {
 			return false
 		}
-		if i++; i == len(slots) {
+		i++
+		if i == len(slots) {
 			i = 0
 		}
 	}

@@ -90,7 +90,8 @@ func (c Codec) UnpackAll(src []byte, before State, states Array) []byte {
 		src, done = src[read:], n
 	}
 	for i := done; i < states.n; i++ {
-		if src = c.Unpack(src, before); src == nil {
+		src = c.Unpack(src, before)
+		if src == nil {
 			return nil
 		}
 		c.copy(states.At(i), before)

@@ -173,7 +173,8 @@ func (t *Table) moveUp(first, end, low, high int) (rest []entry) {
 			if j := Home(e.key, len(slots)); j >= low {
 				for ; j < len(places); j++ {
 					if places[j] == 0 {
-						if places[j] = e.key; t.wide {
+						places[j] = e.key
+						if t.wide {
 							t.Tags[j] = e.tag
 						}
 						continue next

@@ -158,7 +158,8 @@ func (t *Table) Add(key uint64) bool {
 			}
 			continue
 		}
-		if i++; i == len(slots) {
+		i++
+		if i == len(slots) {
 			i = 0
 		}
 	}
@@ -183,7 +184,8 @@ func (t *Table) AddWide(key uint64, tag uint32) bool {
 				return false
 			}
 		}
-		if i++; i == len(slots) {
+		i++
+		if i == len(slots) {
 			i = 0
 		}
 	}

@@ -98,7 +98,8 @@ func (p *Permuter) classify(tie []int, state []byte, appendImage func([]byte) []
 			}
 			p.to[v], p.to[earlier] = earlier, v
 			p.setKey()
-			if p.image = appendImage(p.image[:0]); bytes.Equal(p.image, state) {
+			p.image = appendImage(p.image[:0])
+			if bytes.Equal(p.image, state) {
 				p.class[v] = earlier
 				break
 			}

@@ -128,7 +128,8 @@ func (s *Scratch) decodeComposite(b []byte, o *op, p unsafe.Pointer) []byte {
 	case opSymmetric:
 		return s.Decode(b, o.elem, p)
 	case opString:
-		if n, b = uvarint(b); *(*string)(p) != string(b[:n]) {
+		n, b = uvarint(b)
+		if *(*string)(p) != string(b[:n]) {
 			*(*string)(p) = s.intern(b[:n])
 		}
 		return b[n:]
@@ -230,7 +231,8 @@ func (s *Scratch) Detach(c *Codec, p unsafe.Pointer) {
 		case o.kind == opSlice || o.kind == opCollection && o.elem.deep:
 			old := *(*slice)(q)
 			list := s.allocate(o, old.len)
-			if *(*slice)(q) = list; old.len == 0 {
+			*(*slice)(q) = list
+			if old.len == 0 {
 				if s.Strict {
 					(*slice)(q).data = old.data
 				}

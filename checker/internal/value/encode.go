@@ -90,7 +90,8 @@ func (s *Scratch) Append(b []byte, c *Codec, p unsafe.Pointer) []byte {
 			continue
 		case opNumberedString:
 			number := o.field.number(q)
-			if b = append(b, number); number == 0 {
+			b = append(b, number)
+			if number == 0 {
 				b = s.Append(b, o.field.codec, q)
 			}
 			continue
@@ -123,7 +124,8 @@ func (s *Scratch) appendComposite(b []byte, c *Codec, o *op, p unsafe.Pointer) [
 	case opSlice:
 		list := (*slice)(p)
 		if list.len == 0 && list.data != nil {
-			if s.Emptied = true; s.Strict {
+			s.Emptied = true
+			if s.Strict {
 				return append(b, 0x80, 0) // a longer encoding of the length 0
 			}
 		}
@@ -136,7 +138,8 @@ func (s *Scratch) appendComposite(b []byte, c *Codec, o *op, p unsafe.Pointer) [
 		return s.appendMap(b, o, reflect.NewAt(o.typ, p).Elem())
 	}
 	from := len(b)
-	if b = s.Append(b, o.elem, p); s.Permutation != nil {
+	b = s.Append(b, o.elem, p)
+	if s.Permutation != nil {
 		values := c.domains[o.domain-1].encoded
 		for i, v := range values {
 			if v == string(b[from:]) {
@@ -156,7 +159,8 @@ func (s *Scratch) appendElements(b []byte, c *Codec, o *op, p unsafe.Pointer, n 
 			// Position i gets the element whose index moves there.
 			numbers := c.domains[o.domain-1].numbers
 			if to := slices.Index(numbers, i); to >= 0 {
-				if i = numbers[slices.Index(s.Permutation[o.domain-1], to)]; i < 0 || i >= n {
+				i = numbers[slices.Index(s.Permutation[o.domain-1], to)]
+				if i < 0 || i >= n {
 					panic(lacksElement(c.domains[o.domain-1]))
 				}
 			}

@@ -36,7 +36,8 @@ func FieldIndex(t reflect.Type, key string) (index []int) {
 
 func behindPointer(t reflect.Type, index []int) bool {
 	for _, i := range index[:len(index)-1] {
-		if t = t.Field(i).Type; t.Kind() == reflect.Pointer {
+		t = t.Field(i).Type
+		if t.Kind() == reflect.Pointer {
 			return true
 		}
 	}
@@ -124,7 +125,8 @@ func matchesList(list reflect.Value, entries []gjson.Result, ordered bool) bool 
 	place = func(entry int, seen []bool) bool {
 		for i := range owner {
 			if !seen[i] && Matches(list.Index(i), entries[entry]) {
-				if seen[i] = true; owner[i] == 0 || place(owner[i]-1, seen) {
+				seen[i] = true
+				if owner[i] == 0 || place(owner[i]-1, seen) {
 					owner[i] = entry + 1
 					return true
 				}
@@ -146,13 +148,15 @@ func Records(t reflect.Type, logged gjson.Result, path string, visit func(path s
 		return
 	}
 	if list, _, wraps := items(reflect.New(t).Elem()); wraps {
-		if t = list.Type(); isEntry(t.Elem()) {
+		t = list.Type()
+		if isEntry(t.Elem()) {
 			t = reflect.SliceOf(t.Elem().Field(1).Type)
 		}
 	}
 	empty := true
 	for key, entry := range logged.ForEach {
-		switch empty = false; t.Kind() {
+		empty = false
+		switch t.Kind() {
 		case reflect.Array, reflect.Slice, reflect.Map:
 			Records(t.Elem(), entry, path, visit)
 		case reflect.Struct:

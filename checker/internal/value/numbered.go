@@ -100,7 +100,8 @@ func (s *Scratch) appendNumberedCollection(b []byte, o *op, list *collection) []
 	first, sorted := len(b), 1
 	if list.cap > list.len { // The items may lie in the arena of another field, which has the same dictionary.
 		a, at := (*numbering)(unsafe.Add(list.data, uintptr(list.cap)*o.elem.size)), arenaItems-list.cap
-		if b = append(b, a.numbers[at:at+list.len]...); a.order == list.order {
+		b = append(b, a.numbers[at:at+list.len]...)
+		if a.order == list.order {
 			sorted = min(max(a.sorted-at, 1), list.len)
 		}
 	} else {
@@ -142,7 +143,8 @@ func (s *Scratch) renumber(b []byte, start int, f *field) []byte {
 	for range count {
 		after := skip(rest, f.codec.ops)
 		n := f.byEncoding[string(rest[:len(rest)-len(after)])]
-		if s.sorted = append(s.sorted, n); n == 0 {
+		s.sorted = append(s.sorted, n)
+		if n == 0 {
 			s.sorted = append(s.sorted, rest[:len(rest)-len(after)]...)
 		}
 		rest = after
@@ -162,7 +164,8 @@ func (s *Scratch) decodeNumberedCollection(b []byte, o *op, list *collection) []
 	if at := a.used; at+n < arenaItems && !s.Lasting {
 		list.slice, numbers = slice{unsafe.Add(f.items, uintptr(at)*o.elem.size), n, arenaItems - at}, a.numbers[at:]
 		numbered := o.items.gather(f.items, f.values, b[:n])
-		if a.used += n; numbered {
+		a.used += n
+		if numbered {
 			if at == 0 {
 				a.sorted, a.order = n, list.order
 			}
@@ -194,7 +197,8 @@ func (f *field) scan(m reflect.Value) (entries entrySet, ok bool) {
 		copies := f.copies[:min(left, len(f.copies))]
 		for i := range copies {
 			it.Next()
-			if copies[i].key.SetIterKey(&it); f.hasElem {
+			copies[i].key.SetIterKey(&it)
+			if f.hasElem {
 				copies[i].elem.SetIterValue(&it)
 			}
 		}
@@ -212,7 +216,8 @@ func (f *field) restore(o *op, role int, entries *entrySet, p unsafe.Pointer) {
 		m.Value = reflect.MakeMap(o.typ)
 	}
 	if !m.intact {
-		if m.entries, m.intact = f.scan(m.Value); !m.intact {
+		m.entries, m.intact = f.scan(m.Value)
+		if !m.intact {
 			m.Clear()
 			m.entries = entrySet{}
 		}
@@ -275,7 +280,8 @@ func (s *Scratch) decodeNumberedMap(b []byte, o *op, p unsafe.Pointer) []byte {
 	for range count {
 		n := b[0]
 		e := &f.entries[n]
-		if b = b[1:]; n == 0 {
+		b = b[1:]
+		if n == 0 {
 			e = &f.copies[0]
 			b = s.Decode(b, f.codec, e.address)
 		}

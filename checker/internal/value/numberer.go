@@ -99,7 +99,8 @@ func (n *numberer) numberStrings(to, p unsafe.Pointer, places []place) bool {
 		address := unsafe.StringData(*text)
 		known := &n.recent[uint64(uintptr(unsafe.Pointer(address)))*spread>>(64-6)]
 		if unsafe.StringData(known.text) != address || len(known.text) != len(*text) || known.number == 0 {
-			if known.text, known.number = *text, n.number(unsafe.Pointer(text)); known.number == 0 {
+			known.text, known.number = *text, n.number(unsafe.Pointer(text))
+			if known.number == 0 {
 				return false
 			}
 		}

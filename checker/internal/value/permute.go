@@ -47,7 +47,8 @@ func NewPermuter(c *Codec, dictionaries *Dictionaries) *Permuter {
 	p := &Permuter{domains: c.domains, ops: c.ops, first: []int{0}, byByte: make([][256]uint8, len(c.domains))}
 	for i, d := range c.domains {
 		for _, encoded := range d.encoded {
-			if p.to = append(p.to, len(p.to)); len(encoded) == 1 {
+			p.to = append(p.to, len(p.to))
+			if len(encoded) == 1 {
 				p.byByte[i][encoded[0]] = uint8(len(p.to))
 			}
 		}
@@ -210,7 +211,8 @@ func (p *Permuter) permuteElements(out, b []byte, o *op) (_, rest []byte) {
 }
 
 func (p *Permuter) permuteItems(out, b []byte, o *op) (_, rest []byte) {
-	if out = append(out, b[0]); b[0] == 0 {
+	out = append(out, b[0])
+	if b[0] == 0 {
 		return out, b[1:]
 	}
 	order, start := Order(b[0]-1), len(out)
@@ -230,7 +232,8 @@ func (p *Permuter) permuteItems(out, b []byte, o *op) (_, rest []byte) {
 		}
 		p.scratch.items = append(p.scratch.items, item{from, key, len(out)})
 	}
-	if out = p.scratch.sort(out, start, first, false); o.numbered != nil {
+	out = p.scratch.sort(out, start, first, false)
+	if o.numbered != nil {
 		out = p.number(out, skipVarint(out, start), o)
 	}
 	return out, b
@@ -287,7 +290,8 @@ func (p *Permuter) number(out []byte, start int, o *op) []byte {
 		rest := skip(b, o.numbered.codec.ops)
 		plain := b[:len(b)-len(rest)]
 		n := o.numbered.byEncoding[string(plain)]
-		if numbered, b = append(numbered, n), rest; n == 0 {
+		numbered, b = append(numbered, n), rest
+		if n == 0 {
 			numbered = append(numbered, plain...)
 		}
 	}

@@ -51,7 +51,8 @@ func (p *Permuter) sum(signatures []uint64) []uint64 {
 func (p *Permuter) surround(first int, hash uint64, owner int) {
 	for i := range p.occurrences[first:] {
 		o := &p.occurrences[first+i]
-		if o.hash = o.hash*spread + hash; o.value == owner {
+		o.hash = o.hash*spread + hash
+		if o.value == owner {
 			o.hash++
 		}
 	}
@@ -118,7 +119,8 @@ func (p *Permuter) signElements(b []byte, o *op) (sum uint64, _ []byte) {
 	for i := range int(n) {
 		var h uint64
 		first, owner := len(p.occurrences), p.indexAt(o.domain, o.first+i)
-		if h, b = p.sign(b, o.elem.ops); owner >= 0 {
+		h, b = p.sign(b, o.elem.ops)
+		if owner >= 0 {
 			owned++
 		} else {
 			h = h*spread + uint64(i) + 1

@@ -52,7 +52,8 @@ func (v *driver) observe(from string, s step) {
 		v.choices[c] = new(outcomes)
 	}
 	o := v.choices[c]
-	if o.repeated++; !slices.Contains(o.args, s.Args) {
+	o.repeated++
+	if !slices.Contains(o.args, s.Args) {
 		o.args, o.repeated = append(o.args, s.Args), 0
 		v.learned++
 		v.varies = v.varies || len(o.args) > 1
@@ -120,7 +121,8 @@ func (v *driver) coverEdges() (paths int) {
 			}
 			router.arrived = false
 			v.try(plan.start, router.planner(plan))
-			if misses++; router.arrived {
+			misses++
+			if router.arrived {
 				misses = 0
 			}
 		}

@@ -68,7 +68,8 @@ func (v *driver) drive() {
 		if !slices.ContainsFunc(v.states, func(state string) bool { return len(v.stepsOf(state)) > 0 }) {
 			break
 		}
-		if paths += v.coverEdges(); known == v.learned && !paired {
+		paths += v.coverEdges()
+		if known == v.learned && !paired {
 			covered, pairs = v.coverPairs()
 			paired = true
 		}

@@ -125,7 +125,8 @@ func driverOf(t testing.TB, d *machine.Definition, o Options) *driver {
 		v.timeout = min(v.timeout, max(time.Until(end)/2, time.Second))
 	}
 	if o.Bubble {
-		if v.bubble, _ = t.(*testing.T); v.bubble == nil || inBubble {
+		v.bubble, _ = t.(*testing.T)
+		if v.bubble == nil || inBubble {
 			t.Fatal("Options.Bubble needs a *testing.T that is not in a bubble itself")
 		}
 	}
@@ -185,7 +186,8 @@ func (v *driver) explore(depth int) bool {
 			if !v.isEdge(state, s) {
 				continue
 			}
-			if size++; size > maxEdges {
+			size++
+			if size > maxEdges {
 				return false
 			}
 			if len(v.options.Chosen) > 0 {
@@ -239,7 +241,8 @@ func (v *driver) shortest(f *failure) *failure {
 	tried := 0
 	for _, state := range v.states {
 		for _, s := range v.movesOf(state) {
-			if tried++; v.depth[state]+1 >= len(f.steps) || tried > attempts {
+			tried++
+			if v.depth[state]+1 >= len(f.steps) || tried > attempts {
 				return f
 			}
 			if shorter := v.retry(v.pathTo(state).with(s)); shorter != nil {
@@ -301,7 +304,8 @@ func (v *driver) asTest(f *failure) string {
 		labels = slices.Insert(labels, 0, fmt.Sprintf("Init(%d)", slices.Index(starts, f.start)))
 	}
 	name := runtime.FuncForPC(reflect.ValueOf(v.given).Pointer()).Name()
-	if name = name[strings.LastIndexByte(name, '.')+1:]; strings.HasPrefix(name, "func") || strings.HasSuffix(name, "-fm") || name[0] <= '9' {
+	name = name[strings.LastIndexByte(name, '.')+1:]
+	if strings.HasPrefix(name, "func") || strings.HasSuffix(name, "-fm") || name[0] <= '9' {
 		name = "setup"
 	}
 	replay, options := "Replay", ""

@@ -60,7 +60,8 @@ func (v *driver) execute(start string, next planner) (path, *failure) {
 	}
 	taken, wrong := path{start, slices.Clone(at.steps)}, at.wrong
 	if hung {
-		if v.hangs++; wrong == nil {
+		v.hangs++
+		if wrong == nil {
 			wrong = fmt.Errorf("hang: the last step, or a cleanup after it, did not return within %s", v.timeout)
 		}
 		if v.hangs == 1 {
@@ -88,7 +89,8 @@ func (v *driver) await(at *progress, done <-chan struct{}) bool {
 			return true
 		case <-tick:
 			at.update(func() {
-				if idle++; steps != len(at.steps) {
+				idle++
+				if steps != len(at.steps) {
 					steps, idle = len(at.steps), 0
 				}
 			})
@@ -147,7 +149,8 @@ func (v *driver) walk(start string, next planner, at *progress, settle func()) {
 				if at.abandoned {
 					return
 				}
-				if planned, more = next(path{start, at.steps}); more {
+				planned, more = next(path{start, at.steps})
+				if more {
 					at.steps = append(at.steps, planned)
 				}
 			})
@@ -156,7 +159,8 @@ func (v *driver) walk(start string, next planner, at *progress, settle func()) {
 			}
 			taken, stays, err := r.perform(from, planned)
 			at.update(func() {
-				if at.steps[len(at.steps)-1] = taken; err == nil && !at.abandoned && v.isChosen(taken) {
+				at.steps[len(at.steps)-1] = taken
+				if err == nil && !at.abandoned && v.isChosen(taken) {
 					v.observe(from, taken)
 				}
 			})

@@ -23,7 +23,8 @@ func Scenario[S any](t testing.TB, m *model.Model[S], steps ...string) *S {
 	check := func(taken []string, violated contract.PropSet) {
 		t.Helper()
 		inState, _ := w.Check([]byte(state))
-		if violated = violated.Or(inState); violated.Any() {
+		violated = violated.Or(inState)
+		if violated.Any() {
 			t.Fatalf("the steps %q violate %s", taken, d.Info().Properties[violated.Lowest()].Name)
 		}
 	}

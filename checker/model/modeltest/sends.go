@@ -24,7 +24,8 @@ func Sends[S, M any](r *Run[S], network func(s *S) *model.Network[M]) func(from,
 		mu.Lock()
 		defer mu.Unlock()
 		have := sent
-		if sent = nil; s == nil {
+		sent = nil
+		if s == nil {
 			return nil
 		}
 		before, after := network((*S)(d.Decode([]byte(from)))), network((*S)(d.Decode([]byte(s.to))))

@@ -162,7 +162,8 @@ func (f *failures[S]) reads() error {
 			_, err = f.c.recover(f.t, d, known)
 		}
 		d.FailRead(nil)
-		if failed = *file != ""; failed {
+		failed = *file != ""
+		if failed {
 			f.n++
 			if err == nil {
 				return fmt.Errorf("the failure of read %d, of %s, was not reported", k, *file)

@@ -119,7 +119,8 @@ func (s *sweep[S]) point(k int) (crashed bool, err error) {
 	s.arm(d, k, &h.op)
 	known, err = s.c.do(s.t, d, known)
 	d.Fail(nil)
-	if crashed = d.Dead(); err != nil && !crashed {
+	crashed = d.Dead()
+	if err != nil && !crashed {
 		return false, fmt.Errorf("do: %w", err)
 	}
 	if !crashed {

@@ -129,7 +129,8 @@ func (t *Tracker) Response(now core.Ticks, to core.ReplicaID, m *core.Message) {
 			r.progress, r.verifies = now, core.Ticks(m.Size/verifyRate)
 		}
 		r.served, r.servedBytes, r.servedAt, r.inTransit = r.requested, bytes, now, true
-		if r.needs = core.Offset(r.requested.at); m.Kind == core.FetchSnapshot {
+		r.needs = core.Offset(r.requested.at)
+		if m.Kind == core.FetchSnapshot {
 			r.needs = m.SnapshotID.End
 		}
 	case m.Kind == core.FetchSnapshot: // an empty chunk: the replica waits while the leader completes the snapshot

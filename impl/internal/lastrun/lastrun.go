@@ -173,7 +173,8 @@ func (r *Run) use(state *smallfile.State) {
 	}
 	r.KnowsFloors = r.Barred || !slices.Contains(r.LogNames, smallfile.StateFile)
 	var current bool
-	if r.Election, current = settleElection(r.File, state); current {
+	r.Election, current = settleElection(r.File, state)
+	if current {
 		r.Stopped, r.Committed = state.Stopped, state.Committed
 	}
 }

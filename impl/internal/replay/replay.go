@@ -66,7 +66,8 @@ func (s *State) Record(m *image.Image, b []byte, offset int64) error {
 		if all == nil {
 			return fmt.Errorf("%s without a transaction", records.Name(r))
 		}
-		if s.Transaction = nil; r.Type() == metadata.TypeAbortTransaction {
+		s.Transaction = nil
+		if r.Type() == metadata.TypeAbortTransaction {
 			return nil
 		}
 		for _, b := range all[1:] {

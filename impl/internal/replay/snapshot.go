@@ -27,7 +27,8 @@ const written = 1000
 func write(w node.SnapshotWriter, m *image.Image, cluster string) error {
 	part := make([][]byte, 0, written)
 	add := func(b []byte) (err error) {
-		if part = append(part, b); len(part) == written {
+		part = append(part, b)
+		if len(part) == written {
 			err = w.Append(part)
 			part = part[:0]
 		}

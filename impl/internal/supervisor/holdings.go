@@ -51,7 +51,8 @@ func hold(cfg *node.Config, dirs []string, vacate func()) *holdings {
 }
 
 func (h *holdings) lock(dir string) (unlock func(), err error) {
-	if dir = path.Clean(dir); !slices.Contains(h.dirs, dir) {
+	dir = path.Clean(dir)
+	if !slices.Contains(h.dirs, dir) {
 		return h.system.Lock(dir)
 	}
 	former, hasFormer := h.locks[dir]

@@ -196,7 +196,8 @@ func (s *Supervisor) attempt(ctx context.Context, previous *node.Node, repaired 
 		options.Restored = func(string) { *repaired = true }
 		cfg.ShortageTimeout = 0 // the supervisor waits for every step of a start alike
 		healed, err := recovery.Heal(ctx, cfg, options)
-		if *repaired = *repaired || healed; err != nil {
+		*repaired = *repaired || healed
+		if err != nil {
 			return nil, err
 		}
 	}

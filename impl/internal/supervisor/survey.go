@@ -69,7 +69,8 @@ func (e *emptyNode) info() emptyInfo {
 // serve answers the other nodes, until a replica takes over.
 func (e *emptyNode) serve(formatted bool) error {
 	features := stage(stageEmpty)
-	if e.formatted.Store(formatted); formatted {
+	e.formatted.Store(formatted)
+	if formatted {
 		features = stage(stageFormatted)
 	}
 	return e.s.standBy(node.Absence{
@@ -154,7 +155,8 @@ func (e *emptyNode) ask(ctx context.Context, addr string) answer {
 func (e *emptyNode) answerOf(addr string, info emptyInfo) answer {
 	a := answer{addr: addr, formatted: info.Formatted}
 	a.Answer = setup.Answer{Empty: true, ID: info.ID, Process: info.Process, Founders: info.Founders, HadCluster: info.HadCluster}
-	if a.Old = info.Process == 0; a.Old {
+	a.Old = info.Process == 0
+	if a.Old {
 		a.Process = 1 + uint64(uint32(info.ID))
 	}
 	switch own := e.cfg.ClusterID; {

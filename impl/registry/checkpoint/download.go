@@ -119,7 +119,8 @@ type atMost struct {
 }
 
 func (a *atMost) Write(b []byte) (int, error) {
-	if a.left -= int64(len(b)); a.left < 0 {
+	a.left -= int64(len(b))
+	if a.left < 0 {
 		return 0, errTooLong
 	}
 	return a.w.Write(b)

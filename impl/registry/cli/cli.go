@@ -101,7 +101,8 @@ func normalise(root *cobra.Command, args []string) []string {
 			break
 		}
 		name, ok := strings.CutPrefix(arg, "-")
-		if name, _, _ = strings.Cut(name, "="); ok && len(name) > 1 && known(root, name) {
+		name, _, _ = strings.Cut(name, "=")
+		if ok && len(name) > 1 && known(root, name) {
 			args[i] = "-" + arg
 		}
 	}

@@ -51,7 +51,8 @@ func (s *Server) setConfig(r *http.Request) (any, error) {
 			if value != "" && !slices.Contains(state.Levels, value) {
 				return nil, &state.Refusal{Code: 42203, Message: fmt.Sprintf("Invalid compatibility level %v. Valid values are %s", b[name], strings.Join(state.Levels, ", "))}
 			}
-			if op.Level = value; value != "" {
+			op.Level = value
+			if value != "" {
 				b[name] = value
 			}
 		case known:

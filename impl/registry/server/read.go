@@ -298,7 +298,8 @@ func (s *Server) config(r *http.Request) (any, error) {
 	for name, of := range settings {
 		var value string
 		registerAdminRoutes, err := s.db().Settings(r.Context(), subject)
-		if value = registerAdminRoutes[name]; value == "" && orDefault && err == nil {
+		value = registerAdminRoutes[name]
+		if value == "" && orDefault && err == nil {
 			value, err = s.db().Setting(r.Context(), subject, name)
 		}
 		if err != nil {

@@ -179,7 +179,8 @@ func (s *Server) parse(ctx context.Context, v state.Schema) (schema.Schema, erro
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.bytes += size; s.bytes > maxParsed {
+	s.bytes += size
+	if s.bytes > maxParsed {
 		clear(s.parsed)
 		s.bytes = size
 	}

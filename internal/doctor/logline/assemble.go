@@ -57,7 +57,8 @@ func (a *assembler) add(n numbered) {
 		}
 	default:
 		a.object = append(a.object, n)
-		if a.size += len(n.text); a.size > maxObject {
+		a.size += len(n.text)
+		if a.size > maxObject {
 			a.endObject()
 		}
 	}

@@ -96,7 +96,8 @@ func (t *table) add(n numbered, to *streams) {
 	if first, _, _ := strings.Cut(r.text, "\n"); cell(t.level) != "" && !hasLevel(first) && !isFrame(first) && ExceptionIn(first) != first {
 		r.text = cell(t.time) + " " + strings.ToUpper(cell(t.level)) + " " + r.text
 	}
-	if t.rows = append(t.rows, r); t.bufferedSize > maxReversed {
+	t.rows = append(t.rows, r)
+	if t.bufferedSize > maxReversed {
 		t.flush(to)
 	}
 }

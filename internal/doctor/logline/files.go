@@ -193,7 +193,8 @@ func inOrder(b *bundle.Bundle) (files []File, unread error) {
 			continue
 		}
 		text, err := f.begin()
-		if unread = errors.Join(unread, err); err == nil && (text || f.Named) {
+		unread = errors.Join(unread, err)
+		if err == nil && (text || f.Named) {
 			files, dated = append(files, f), dated && (f.when != 0 || !f.Named)
 		}
 	}

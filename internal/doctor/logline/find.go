@@ -138,11 +138,13 @@ func inText(s string) (l Entry, ok bool) {
 	l.Text = strings.TrimSpace(l.Text)
 	// Remove a class name that follows the message, and anything after it.
 	for at, most := len(l.Text), len(l.Text)-Longest; !OfProtocol(l.Logger); {
-		if at = strings.LastIndex(l.Text[:at], " ("); at < max(0, most) {
+		at = strings.LastIndex(l.Text[:at], " (")
+		if at < max(0, most) {
 			break
 		}
 		name, _, closed := strings.Cut(l.Text[at+2:], ")")
-		if name, _, _ = strings.Cut(name, ":"); closed && classOf(name) != "" {
+		name, _, _ = strings.Cut(name, ":")
+		if closed && classOf(name) != "" {
 			rest := l.Text[at:]
 			l.Logger, l.Text = classOf(name), l.Text[:at]
 			if thrown != "" { // a paste may have lost the line breaks of its stack trace
@@ -202,7 +204,8 @@ func levelOf(word string) string {
 	if len(word) < 4 || len(word) > 9 {
 		return ""
 	}
-	switch word = strings.ToUpper(word); word {
+	word = strings.ToUpper(word)
+	switch word {
 	case "TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL":
 		return word
 	case "WARNING":

@@ -33,7 +33,8 @@ func StateOf(text string, node int32) (s event.State, err error) {
 	case "Candidate":
 		s.Voted = node
 	case "Follower":
-		if s.Leader = -1; f.Has("leaderId=") {
+		s.Leader = -1
+		if f.Has("leaderId=") {
 			s.Leader = f.Int32("leaderId=")
 		} else {
 			s.Leader = f.Int32("leader=")

@@ -178,7 +178,8 @@ func (t *Builder) Take(l *logline.Entry) {
 	if l.Node < 0 {
 		known := len(t.facts)
 		t.condition(l)
-		if t.problem(l, &fact{node: -1, peer: -1}); len(t.facts) > known && len(w.unowned) < MaxFacts {
+		t.problem(l, &fact{node: -1, peer: -1})
+		if len(t.facts) > known && len(w.unowned) < MaxFacts {
 			w.unowned = append(w.unowned, t.facts[known])
 		}
 		return
@@ -195,7 +196,8 @@ func (t *Builder) Take(l *logline.Entry) {
 	}
 	t.condition(l)
 	n.observe(l)
-	if n.end = max(n.end, l.When); marked { // unmarked entries may come from the next process, before it logs its start
+	n.end = max(n.end, l.When)
+	if marked { // unmarked entries may come from the next process, before it logs its start
 		n.last = l.Place()
 	}
 }
@@ -243,10 +245,12 @@ func (t *Builder) kafkaLine(n *nodeLog, l *logline.Entry) {
 		t.begin(n, l)
 	case says(logline.Completed):
 		to, from, _ := strings.Cut(l.Text[len(logline.Completed):], " from ")
-		if f.now = viewOf(to, l.Node); f.now.role == "" {
+		f.now = viewOf(to, l.Node)
+		if f.now.role == "" {
 			return
 		}
-		if f.before, f.stored = viewOf(from, l.Node), strings.HasPrefix(from, "null"); f.stored {
+		f.before, f.stored = viewOf(from, l.Node), strings.HasPrefix(from, "null")
+		if f.stored {
 			t.begin(n, l)
 		}
 		if _, list, found := strings.Cut(to, "voters=["); found {
@@ -274,13 +278,15 @@ func (t *Builder) kafkaLine(n *nodeLog, l *logline.Entry) {
 			n.addresses[addresses[address]] = strings.Clone(address)
 		}
 		slices.Sort(list)
-		if t.setVoters(n, l, list); says("Latest") {
+		t.setVoters(n, l, list)
+		if says("Latest") {
 			n.votersOffset = logline.NumberAfter(l.Text, " at offset ")
 			t.addLog(l, logFact{kind: voterSet, offset: logline.NumberAfter(l.Text, " at offset "), voters: list, directories: directoriesIn(l.Text)})
 		}
 	case says("High watermark set to Optional["):
 		n.served[n.leader] = max(n.served[n.leader], l.When)
-		if f.kind = fetches; !n.fetched {
+		f.kind = fetches
+		if !n.fetched {
 			n.state.adrift = logline.Entry{}
 			n.fetched, f.log = true, &logFact{highWatermark: logline.NumberAfter(l.Text, "offset=")}
 			t.add(l, &f)
@@ -297,7 +303,8 @@ func (t *Builder) kafkaLine(n *nodeLog, l *logline.Entry) {
 				f.epoch = s.Int32(key)
 			}
 		}
-		if f.kind, f.yes = votes, strings.Contains(l.Text, " is granted"); s.Err == nil && !s.Has("preVote=true") {
+		f.kind, f.yes = votes, strings.Contains(l.Text, " is granted")
+		if s.Err == nil && !s.Has("preVote=true") {
 			t.add(l, &f)
 		}
 		if s.Err == nil && !f.yes && n.dynamic && !slices.Contains(n.voters, l.Node) {
@@ -310,7 +317,8 @@ func (t *Builder) kafkaLine(n *nodeLog, l *logline.Entry) {
 			n.listens, n.listening = append(n.listens, logline.Shorten(address)), l.When
 		}
 	case says("Kafka Server started"), says("Transition from STARTING to STARTED"):
-		if n.ready = max(n.ready, l.When); l.When >= n.started && says("Kafka Server") { // a failed start logs the transition too
+		n.ready = max(n.ready, l.When)
+		if l.When >= n.started && says("Kafka Server") { // a failed start logs the transition too
 			n.state.ready, n.worked = l.Line, n.started
 		}
 	case says("Successfully registered broker"):
@@ -328,7 +336,8 @@ func (t *Builder) kafkaLine(n *nodeLog, l *logline.Entry) {
 func (t *Builder) transition(n *nodeLog, l *logline.Entry, f *fact) {
 	again := f.stored || n.role == "Prospective" && n.epoch == f.now.epoch // see sweep.take
 	n.ran, n.fetched, n.role, n.epoch, n.leader, n.restored = true, false, f.now.role, f.now.epoch, f.now.leader, f.stored
-	if n.state.role = l.Place(); f.stored && f.now.epoch == 0 && n.led > 0 && n.led < l.When {
+	n.state.role = l.Place()
+	if f.stored && f.now.epoch == 0 && n.led > 0 && n.led < l.When {
 		n.state.emptied = l.Place()
 	}
 	if f.now.role == "Leader" || f.now.role == "Resigned" {
@@ -453,7 +462,8 @@ func (t *Builder) add(l *logline.Entry, f *fact) {
 		}
 	}
 	kept := *f // f stays on the caller's stack
-	if t.facts = append(t.facts, &kept); f.kind != becomes {
+	t.facts = append(t.facts, &kept)
+	if f.kind != becomes {
 		t.index(&kept)
 	}
 	if len(t.facts) >= MaxFacts {

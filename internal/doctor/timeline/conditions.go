@@ -230,10 +230,12 @@ func (t *Builder) setCondition(key conditionKey, set bool, l *logline.Entry) {
 		}
 	case c != nil || len(t.conditions) < maxConditions:
 		c = &condition{set: set, first: l.Place(), last: l.When, count: 1, epoch: epoch}
-		if c.first.Text = l.Text; key.kind == TopicMissing && strings.HasPrefix(l.Text, "CreateTopics") { // the error is at the end
+		c.first.Text = l.Text
+		if key.kind == TopicMissing && strings.HasPrefix(l.Text, "CreateTopics") { // the error is at the end
 			c.first.Text = key.name + l.Text[strings.Index(l.Text, "): INVALID_")+1:]
 		}
-		if c.first.Text = logline.Shorten(c.first.Text); key.kind == created {
+		c.first.Text = logline.Shorten(c.first.Text)
+		if key.kind == created {
 			c.first.Text = ""
 		}
 		t.conditions[key] = c

@@ -293,7 +293,8 @@ func (d *diagnoser) namedCauses() {
 			for _, s := range list {
 				add(&ids, map[bool]int32{true: s.Peer, false: s.Node}[s.Peer >= 0 || s.Kind == Refused])
 			}
-			if f.Blame(ids...).Summary = diagnosis.Nodes(ids...) + " " + cause.Problem(); strings.HasPrefix(f.Summary, "nodes") {
+			f.Blame(ids...).Summary = diagnosis.Nodes(ids...) + " " + cause.Problem()
+			if strings.HasPrefix(f.Summary, "nodes") {
 				f.Summary = diagnosis.Nodes(ids...) + " have different directory ids than their entries in the voter set: their disks were replaced or reformatted"
 			}
 			if !slices.ContainsFunc(list, func(s *Symptom) bool { return s.Kind != Refused }) { // only the receiver logs which part of the key differs

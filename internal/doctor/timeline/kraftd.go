@@ -44,7 +44,8 @@ func (t *Builder) kraftdLine(n *nodeLog, l *logline.Entry) {
 		t.add(l, &f)
 	case has("epoch") && has("leader") && logline.Roles[role] != "":
 		f.kind, f.now = becomes, view{role: logline.Roles[role], epoch: number("epoch"), leader: number("leader"), voted: -1, patience: int64(4 * time.Second)}
-		if f.stored = n.began && !n.ran; n.role == "Follower" && f.now.role == "Prospective" {
+		f.stored = n.began && !n.ran
+		if n.role == "Follower" && f.now.role == "Prospective" {
 			t.add(l, &fact{node: l.Node, peer: -1, kind: Unheard})
 		}
 		t.transition(n, l, &f)
@@ -66,7 +67,8 @@ func (t *Builder) kraftdLine(n *nodeLog, l *logline.Entry) {
 		n.recovered[diagnosis.Named(l.Attributes["cause"])] = l.When
 	case l.Text == "the node is impaired":
 		f.kind, f.impaired, f.text, f.cause = Reported, true, l.Attributes["why"], diagnosis.Named(l.Attributes["cause"])
-		if f.floor = strings.HasPrefix(f.text, "the node has lost records"); f.floor {
+		f.floor = strings.HasPrefix(f.text, "the node has lost records")
+		if f.floor {
 			n.floorAt, n.startsWithFloor = l.When, true
 		}
 		t.add(l, &f)
@@ -76,7 +78,8 @@ func (t *Builder) kraftdLine(n *nodeLog, l *logline.Entry) {
 			f.cause, f.peer = diagnosis.Named(name), number("peer")
 		} else if observer := strings.Contains(f.text, "this node is no voter") || strings.Contains(f.text, "this node is not a voter"); !observer { // only the voters know an observer's cause
 			// Earlier releases log only the text, which the finding quotes.
-			if f.cause = diagnosis.Classify(f.text); f.cause == "" && strings.HasSuffix(l.Text, " leader") {
+			f.cause = diagnosis.Classify(f.text)
+			if f.cause == "" && strings.HasSuffix(l.Text, " leader") {
 				f.cause = diagnosis.StatedError
 			}
 		}

@@ -100,7 +100,8 @@ func (n *nodeLog) observe(l *logline.Entry) {
 		s.last = l.Place()
 	}
 	if l.Attributes != nil && l.Context != logline.Kraftd && l.When >= s.listed.When && l.When >= n.started {
-		if s.listed = l.Place(); n.stopped || n.failed {
+		s.listed = l.Place()
+		if n.stopped || n.failed {
 			s.early = l.Attributes
 		} else if s.ready == 0 || s.settings == nil { // later lists include dynamic changes
 			s.settings = l.Attributes

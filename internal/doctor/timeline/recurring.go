@@ -77,7 +77,8 @@ func firstWords(text string) string {
 		if strings.ContainsFunc(strings.TrimRight(word, ":,."), func(r rune) bool { return r|0x20 < 'a' || r|0x20 > 'z' }) {
 			continue
 		}
-		if words = append(words, word); len(words) == 3 {
+		words = append(words, word)
+		if len(words) == 3 {
 			break
 		}
 	}
@@ -104,7 +105,8 @@ func (r *recurring) add(l *logline.Entry) {
 		} else if len(*r) >= maxTemplates {
 			maps.DeleteFunc(*r, func(_ template, g *repetition) bool { return g.count < minRepeats || l.When-g.last >= maxPause })
 		}
-		if key.error = strings.Clone(name); len(*r) < maxTemplates {
+		key.error = strings.Clone(name)
+		if len(*r) < maxTemplates {
 			(*r)[key] = &repetition{first: l.When, last: l.When, count: 1, file: l.File, line: l.Line, text: logline.Shorten(l.Text), exception: l.Thrown()}
 		}
 	}
@@ -117,7 +119,8 @@ func (t *Builder) recurringErrors(a *Timeline) (list, all []Symptom) {
 	for key, g := range t.recurring {
 		end := t.to
 		if n := t.nodes[key.node]; n != nil {
-			if end = n.end; n.started > g.last {
+			end = n.end
+			if n.started > g.last {
 				continue
 			}
 		}

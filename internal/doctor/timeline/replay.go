@@ -150,7 +150,8 @@ func (p *replay) transition(r *replica, f *fact) {
 				r.lost = nil
 			}
 		case f.stored: // a new disk, unless the snapshot was written without voters
-			if r.history, r.removal = nil, nil; r.loaded == nil {
+			r.history, r.removal = nil, nil
+			if r.loaded == nil {
 				r.lost = nil
 			}
 			r.endGap()
@@ -162,7 +163,8 @@ func (p *replay) transition(r *replica, f *fact) {
 	if f.stored && r.gap != nil && r.gap.snapshot == nil {
 		r.endGap()
 	}
-	if r.state, r.loaded = f, nil; f.now.role == "Follower" || f.now.role == "Leader" {
+	r.state, r.loaded = f, nil
+	if f.now.role == "Follower" || f.now.role == "Leader" {
 		r.rejects = nil
 	}
 	if g := r.gap; g != nil && f.now.role == "Follower" && f.now.epoch != g.state.now.epoch {
@@ -173,7 +175,8 @@ func (p *replay) transition(r *replica, f *fact) {
 	}
 	p.elections = append(p.elections, f)
 	if g := r.gap; g != nil && f.log != nil {
-		if g.elections = append(g.elections, f); len(g.elections) == 1 && !g.followedOther {
+		g.elections = append(g.elections, f)
+		if len(g.elections) == 1 && !g.followedOther {
 			g.end = f.log.offset
 		}
 	}
@@ -190,7 +193,8 @@ func (p *replay) commit(r *replica, f *fact, epoch int32, offset int64) {
 		r.passed = f
 	}
 	c := commit{f, epoch, offset}
-	if p.commits = append(p.commits, c); r.gap != nil && (len(r.gap.commits) == 0 || offset > r.gap.commits[len(r.gap.commits)-1].offset) {
+	p.commits = append(p.commits, c)
+	if r.gap != nil && (len(r.gap.commits) == 0 || offset > r.gap.commits[len(r.gap.commits)-1].offset) {
 		r.gap.commits = append(r.gap.commits, c)
 	}
 }
@@ -202,7 +206,8 @@ func (p *replay) take(r *replica, f *fact) {
 	case voterSet:
 		p.readVoters(r, f)
 	case snapshotLoaded:
-		if r.history, r.trimmed, r.loaded = nil, false, nil; at > 0 {
+		r.history, r.trimmed, r.loaded = nil, false, nil
+		if at > 0 {
 			r.loaded = f
 		}
 	case snapshotInstalled:
@@ -224,12 +229,14 @@ func (p *replay) take(r *replica, f *fact) {
 		if len(r.history) > 0 && r.history[0].log.offset >= at && !r.trimmed {
 			r.emptied, r.passed = f, nil
 		}
-		if r.history = slices.DeleteFunc(r.history, from(at)); r.removal != nil && r.removal.log.offset >= at {
+		r.history = slices.DeleteFunc(r.history, from(at))
+		if r.removal != nil && r.removal.log.offset >= at {
 			r.removal = nil
 		}
 		switch n := len(r.history); {
 		case n == 0:
-			if r.endGap(); r.trimmed {
+			r.endGap()
+			if r.trimmed {
 				r.lost = f
 			}
 		case r.gap != nil && r.gap.uses == r.history[n-1] && r.gap.truncation.log.offset <= at:

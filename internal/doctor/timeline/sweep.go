@@ -36,7 +36,8 @@ func (t *Builder) Timeline() *Timeline {
 	s := sweep{timeline: a, gone: t.gone(), nodes: map[int32]view{}, epochs: map[int32]*Election{}, follow: map[int32]bool{}, resigned: map[int32]bool{}, leader: -1}
 	next := map[int32]int64{}
 	for _, f := range slices.Backward(t.facts) {
-		if f.next = cmp.Or(next[f.node], t.to); f.kind == becomes {
+		f.next = cmp.Or(next[f.node], t.to)
+		if f.kind == becomes {
 			next[f.node] = f.when
 		}
 	}
@@ -44,7 +45,8 @@ func (t *Builder) Timeline() *Timeline {
 	var before []*fact // the first transition of each node, if it shows the previous state
 	for _, f := range t.facts {
 		if f.kind == becomes && !seen[f.node] {
-			if seen[f.node] = true; f.before.role != "" {
+			seen[f.node] = true
+			if f.before.role != "" {
 				before = append(before, f)
 			}
 		}
@@ -64,7 +66,8 @@ func (t *Builder) Timeline() *Timeline {
 		s.gap.Start = true
 	}
 	for i, f := range t.facts {
-		if s.order = i; !f.second || !firsthand[f.node] {
+		s.order = i
+		if !f.second || !firsthand[f.node] {
 			s.take(f)
 		}
 	}
@@ -134,7 +137,8 @@ func (s *sweep) take(f *fact) {
 		}
 	case votes:
 		e := s.election(f.epoch, f.when)
-		if add(&e.Candidates, f.peer); f.yes {
+		add(&e.Candidates, f.peer)
+		if f.yes {
 			add(&e.Granted, f.node)
 		} else {
 			add(&e.Refused, f.node)

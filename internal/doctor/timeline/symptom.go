@@ -76,7 +76,8 @@ func (t *Builder) symptom(n *nodeLog, l *logline.Entry, f *fact) {
 				}
 			}
 		}
-		if f.handshake = p.cause == diagnosis.Authentication; f.handshake {
+		f.handshake = p.cause == diagnosis.Authentication
+		if f.handshake {
 			n.handshakeFailed = max(n.handshakeFailed, l.When)
 		}
 		if f.kind == Unreachable && f.address != "" {
@@ -90,7 +91,8 @@ func (t *Builder) symptom(n *nodeLog, l *logline.Entry, f *fact) {
 				}
 			}
 		}
-		if f.exception = l.Thrown(); f.cause == "" && (f.kind == Refused || f.exception != "") {
+		f.exception = l.Thrown()
+		if f.cause == "" && (f.kind == Refused || f.exception != "") {
 			f.cause = diagnosis.Classify("returned error " + f.text + " " + f.exception)
 		}
 		switch quorum := l.Context == "RaftManager" || l.Context == "Node" || strings.Contains(l.Context, "ControllerChannelManager"); {
@@ -120,7 +122,8 @@ func (t *Builder) problem(l *logline.Entry, f *fact) {
 			f.cause = cmp.Or(bugOf(l, t.nodes[f.node]), f.cause)
 		}
 		if n := t.nodes[f.node]; n != nil && f.fatal {
-			if n.failed = true; n.loading && f.cause == diagnosis.DamagedFile && strings.Contains(l.Exception, "Record") {
+			n.failed = true
+			if n.loading && f.cause == diagnosis.DamagedFile && strings.Contains(l.Exception, "Record") {
 				f.cause = diagnosis.DamagedSnapshot
 			}
 		}
@@ -149,7 +152,8 @@ func (t *Builder) problem(l *logline.Entry, f *fact) {
 	case l.Level == "WARN" && has("Found invalid messages in log segment", "Corruption found in segment") && has("__cluster_metadata"):
 		f.cause = diagnosis.DamagedSegment
 	case l.Level == "WARN" && (l.Exception != "" || l.Context == logline.Kraftd), strings.HasPrefix(l.Text, "registerBroker: "), l.Context == logline.Kraftd && has("REGISTRATION"):
-		if f.cause = classify(l); f.cause == "" || f.cause == diagnosis.Transient || f.cause == diagnosis.UnknownHost {
+		f.cause = classify(l)
+		if f.cause == "" || f.cause == diagnosis.Transient || f.cause == diagnosis.UnknownHost {
 			return
 		}
 	default:

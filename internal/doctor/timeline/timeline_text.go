@@ -161,7 +161,8 @@ func (a *Timeline) busiest() string {
 	var top time.Time
 	for _, e := range a.Elections {
 		hour := e.At.Truncate(time.Hour)
-		if hours[hour]++; hours[hour] > hours[top] {
+		hours[hour]++
+		if hours[hour] > hours[top] {
 			top = hour
 		}
 	}

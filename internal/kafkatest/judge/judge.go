@@ -236,7 +236,8 @@ func (j *Judge) recover() {
 	switch p := recover().(type) {
 	case nil:
 	case rejection:
-		if j.stopped = true; j.damage == "" { // otherwise the step follows from a broken property
+		j.stopped = true
+		if j.damage == "" { // otherwise the step follows from a broken property
 			p.Text += j.explain()
 			j.report(p.Report)
 		}

@@ -131,7 +131,8 @@ func (j *Judge) handleRequest(r *replica, s *peer.Step, call *peer.Call, in *Mes
 		request.spec.Dst = r.ID
 		request.spec.ToNewDirectory = in.addressee != nil && in.addressee != r
 	} else if w, err := readRequest(call.API, call.Version, call.Body); err == nil && (w.awaitsCommit || call.API == peer.AddVoter) {
-		if request.changes = j.replicaOf(w.addressee); w.awaitsCommit {
+		request.changes = j.replicaOf(w.addressee)
+		if w.awaitsCommit {
 			request.voter = request.changes
 		}
 	}
@@ -171,7 +172,8 @@ func (j *Judge) lateResponse(r *replica, s *peer.Step, i int) *Message {
 	if r.Kafka && slices.ContainsFunc(s.Effects[i:], func(e peer.Effect) bool { return e.Kind == peer.Flushed }) {
 		j.flush(r)
 	} else if s.Interrupted {
-		if j.checkUnflushedCommit(r); j.stopped {
+		j.checkUnflushedCommit(r)
+		if j.stopped {
 			panic(rejection{})
 		}
 		if r.Role == kraft.Leader && r.seen.HighWatermark > int64(r.HighWatermark) && j.deviates(r, countsBeforeFlush) {

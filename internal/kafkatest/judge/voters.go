@@ -23,7 +23,8 @@ func (j *Judge) compareVoters(r *replica) {
 	if bug == nil { // our replica can only have the wrong set of a Kafka leader's snapshot
 		j.reject(r, "wrong voter set", "it uses the voters %s, but its log has %s", j.names(seen), j.names(want))
 	}
-	if r.Voters = seen; j.config.Dynamic {
+	r.Voters = seen
+	if j.config.Dynamic {
 		r.ctx.Voters = 0
 	}
 	if !r.voterBugs.wrong {
@@ -188,7 +189,8 @@ func (b *voterBugs) follow(r *replica, a kraft.ActionID, old *kraft.Replica) {
 			}
 			h.load(snapshot)
 		case a == kraft.ActionInstallSnapshot:
-			if h.snapshots[snapshot] = b.received[variant]; !has(staleAfterInstall) || h.next < snapshot {
+			h.snapshots[snapshot] = b.received[variant]
+			if !has(staleAfterInstall) || h.next < snapshot {
 				h.load(snapshot)
 			}
 		case a == kraft.ActionTakeSnapshot:

@@ -102,7 +102,8 @@ func readResponse(api, version int16, body []byte) (w *wireResponse, err error) 
 	case *kmsg.FetchResponse:
 		p := only(only(a.Topics, &err).Partitions, &err)
 		w.errorCode, w.epoch, w.leader, w.highWatermark = p.ErrorCode, p.CurrentLeader.LeaderEpoch, p.CurrentLeader.LeaderID, p.HighWatermark
-		if w.diverging = p.DivergingEpoch.Epoch >= 0; w.diverging {
+		w.diverging = p.DivergingEpoch.Epoch >= 0
+		if w.diverging {
 			w.divergingEpoch, w.divergingEnd = p.DivergingEpoch.Epoch, p.DivergingEpoch.EndOffset
 		}
 		if p.SnapshotID.EndOffset >= 0 {

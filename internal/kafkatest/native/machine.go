@@ -92,7 +92,8 @@ func (p *process) beginSnapshot(batchesAgo int) (err error) {
 
 func (p *process) finishSnapshot() error {
 	w := p.writing
-	if p.writing = nil; w == nil {
+	p.writing = nil
+	if w == nil {
 		return nil
 	}
 	if err := w.Freeze(); err != nil {

@@ -90,7 +90,8 @@ func (p *process) Call(c *peer.Call) (*peer.Result, error) {
 		p.result.Exception = "Error: " + err.Error() + "\n"
 	}
 	p.result.Wait = int64(min(p.out.Wake-core.Ticks(c.Now), 1<<30))
-	if p.result.Stopped = err != nil || c.Op == peer.Kill || c.Op == peer.Shutdown; p.result.Stopped && p.driver != nil {
+	p.result.Stopped = err != nil || c.Op == peer.Kill || c.Op == peer.Shutdown
+	if p.result.Stopped && p.driver != nil {
 		return &p.result, errors.Join(p.abortSnapshot(), p.driver.Abandon())
 	}
 	return &p.result, nil
@@ -134,7 +135,8 @@ func (p *process) run(c *peer.Call) (err error) {
 	}
 	for err == nil && len(p.later) > 0 {
 		in := p.later[0]
-		if p.later = p.later[1:]; in.Kind == core.InputFlushed && p.failFlush {
+		p.later = p.later[1:]
+		if in.Kind == core.InputFlushed && p.failFlush {
 			return errPowerFailure
 		}
 		err = p.input(in)
@@ -262,7 +264,8 @@ func (p *process) observe(s *event.State) {
 		state.Voters = append(state.Voters, peer.KeyOf(int32(v.Key.ID), v.Key.Directory))
 		endpoints[v.Key.ID], _ = p.codec.Known(v.Key.ID)
 	}
-	if p.codec.UseStaticVoters(); set.Dynamic() {
+	p.codec.UseStaticVoters()
+	if set.Dynamic() {
 		p.codec.UseVoters(endpoints)
 	}
 }
@@ -278,7 +281,8 @@ func (p *process) ResponseLink(core.ConnID) driver.Link { return driver.Link{} }
 
 // Flush implements [driver.Hooks].
 func (p *process) Flush(id core.FlushID, end core.Offset) error {
-	if p.later = append(p.later, core.Input{Kind: core.InputFlushed, Flush: id, End: end}); p.failFlush {
+	p.later = append(p.later, core.Input{Kind: core.InputFlushed, Flush: id, End: end})
+	if p.failFlush {
 		return nil
 	}
 	return p.driver.Flush()

@@ -76,7 +76,8 @@ func generate(ctx context.Context, t *logic.Theory, v kraft.Variant, limits Limi
 	for i := uint64(0); i < limits.Walks && r.Failure == "" && ctx.Err() == nil; i++ {
 		w := newWalk(t, v, r, limits.Seed, i)
 		w.decided = decided
-		if w.run(); r.Failure != "" {
+		w.run()
+		if r.Failure != "" {
 			r.Failure += fmt.Sprintf("\nThe replica was generated, and its state may be unreachable. Its quorum: %s.", quorumOf(w.Model()))
 		}
 	}
@@ -138,7 +139,8 @@ func (w *walk) run() {
 	id := kraft.ID(1 + w.random.IntN(m.Size()))
 	w.replica = kraft.NewLargeReplica(id, kraft.PreVote*kraft.Version(logic.Truth(m.PreVote.Has(id))))
 	for a := range w.weights {
-		if w.weights[a] = []float64{0.3, 1, 1, 3}[w.random.IntN(4)]; slices.Contains(rare, kraft.ActionID(a)) {
+		w.weights[a] = []float64{0.3, 1, 1, 3}[w.random.IntN(4)]
+		if slices.Contains(rare, kraft.ActionID(a)) {
 			w.weights[a] /= 8
 		}
 	}
@@ -202,7 +204,8 @@ func (w *walk) advance(ambitious bool) {
 		case ambitious && is < was:
 			weight /= 8
 		}
-		if total += weight; w.random.Float64()*total < weight {
+		total += weight
+		if w.random.Float64()*total < weight {
 			chosen = i
 		}
 	}
@@ -220,7 +223,8 @@ func (w *walk) advance(ambitious bool) {
 		if s.Next.Fetching.Position > w.replica.Fetching.Position {
 			w.chunkEpoch = s.Next.Election.Epoch
 		}
-		if w.replica = s.Next; w.enqueues(s) {
+		w.replica = s.Next
+		if w.enqueues(s) {
 			w.queued = []kraft.Msg{s.Sends[0]}
 		}
 	}

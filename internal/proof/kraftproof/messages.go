@@ -128,7 +128,8 @@ func (w *walk) fillResponse(m *kraft.Msg) {
 		if w.oneIn(8) {
 			m.Position = int64(w.random.IntN(int(m.Size)))
 		}
-		if m.Bytes = 1 + w.random.Int64N(m.Size-m.Position); m.Position+m.Bytes == m.Size {
+		m.Bytes = 1 + w.random.Int64N(m.Size-m.Position)
+		if m.Position+m.Bytes == m.Size {
 			m.Records = w.contents(m.Snapshot)
 		}
 	}

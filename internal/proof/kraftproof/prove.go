@@ -154,7 +154,8 @@ func (r *Run) Explain(ctx context.Context, s logic.Solver, preferred string) {
 	var failed []*Check
 	for i := range r.Checks {
 		if c := &r.Checks[i]; c.Status == Failed && c.obligation.Fact != nil {
-			if failed = append(failed, c); c.Name == preferred {
+			failed = append(failed, c)
+			if c.Name == preferred {
 				failed[0], failed[len(failed)-1] = c, failed[0]
 			}
 		}

@@ -148,7 +148,8 @@ func (w *watcher) Network(m *kraft.Msg, out *contract.Fates[kraft.Msg]) {
 	w.System.Network(m, out)
 	for _, fate := range out.List[n:] {
 		for _, copied := range fate.Becomes[:fate.N] {
-			if copied.Late = m.Late; copied != *m {
+			copied.Late = m.Late
+			if copied != *m {
 				w.fail("the network turns %s into %s", m, &copied)
 			}
 		}
@@ -158,7 +159,8 @@ func (w *watcher) Network(m *kraft.Msg, out *contract.Fates[kraft.Msg]) {
 func (w *watcher) check(r *kraft.Replica, m *kraft.Msg, steps []contract.Step[kraft.Replica, kraft.Msg]) {
 	for i := 0; i < len(steps) && w.result.Failure == ""; i++ {
 		step := &steps[i]
-		if w.result.Steps++; step.SendN == 0 && step.Next == *r {
+		w.result.Steps++
+		if step.SendN == 0 && step.Next == *r {
 			w.result.Stutters++
 			continue
 		}
@@ -174,7 +176,8 @@ func (w *watcher) check(r *kraft.Replica, m *kraft.Msg, steps []contract.Step[kr
 		}
 		if replaced {
 			// The old node stops forever, and the new one has not acted yet.
-			if w.result.Stutters++; !w.mapping.IsInitial() || step.Next.ID != r.ID {
+			w.result.Stutters++
+			if !w.mapping.IsInitial() || step.Next.ID != r.ID {
 				w.refuse(r, m, step, "The new directory does not start in the initial state of the proof's model.")
 			}
 			continue
@@ -186,7 +189,8 @@ func (w *watcher) check(r *kraft.Replica, m *kraft.Msg, steps []contract.Step[kr
 		}
 		w.result.Stutters += logic.Truth(len(actions) == 0)
 		for _, a := range actions {
-			if w.result.Taken[a.Name]++; w.decided != nil {
+			w.result.Taken[a.Name]++
+			if w.decided != nil {
 				w.decided[decision{a.Name, w.Ctx.VoterSet(r).Len()}] = true
 			}
 		}

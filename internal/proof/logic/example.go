@@ -78,7 +78,8 @@ func (s Solver) example(ctx context.Context, q query, a *Action, bounds *Structu
 	if !e.Before.holds(formula(opAnd, q.formulas...)) {
 		return nil, fmt.Errorf("%s returned an example that does not satisfy the query", s.Name)
 	}
-	if e.After = e.Before; a != nil {
+	e.After = e.Before
+	if a != nil {
 		e.After = e.Before.after(a.compiled)
 	}
 	return e, nil

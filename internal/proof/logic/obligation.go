@@ -98,7 +98,8 @@ func (o Obligation) query() query {
 		values := map[*Var]*expr{}
 		var open []*Var
 		for i, v := range u.fact.Vars {
-			if values[v] = u.args[i]; u.args[i] == nil {
+			values[v] = u.args[i]
+			if u.args[i] == nil {
 				open = append(open, o.fresh(v, i))
 				values[v] = variable(open[len(open)-1])
 			}

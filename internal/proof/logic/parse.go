@@ -324,11 +324,13 @@ func (p *parser) fact(kind, doc string) {
 		p.examples = append(p.examples, f)
 		return
 	}
-	if p.Facts = append(p.Facts, f); kind == "axiom" {
+	p.Facts = append(p.Facts, f)
+	if kind == "axiom" {
 		return
 	}
 	if kind != "invariant" && p.accept("induction") {
-		if f.induction = known(p, "variable", p.lookup(p.name())); f.induction.Sort.order == nil {
+		f.induction = known(p, "variable", p.lookup(p.name()))
+		if f.induction.Sort.order == nil {
 			p.fail("induction needs a variable of an ordered sort")
 		}
 	}
@@ -365,7 +367,8 @@ func (p *parser) mutation(doc string) {
 	p.expect("in")
 	a := *known(p, "action", p.Action(p.name()))
 	p.expect("fails")
-	if m.Fails = known(p, "invariant", p.Fact(p.name())); m.Fails.Kind != "invariant" {
+	m.Fails = known(p, "invariant", p.Fact(p.name()))
+	if m.Fails.Kind != "invariant" {
 		p.fail("%s is not an invariant", m.Fails.Name)
 	}
 	a.guards, a.updates, p.scope = slices.Clone(a.guards), slices.Clone(a.updates), slices.Clone(a.Params)

@@ -72,7 +72,8 @@ func (s Solver) run(ctx context.Context, script string, quantified bool) (sat bo
 		*s.Spent += cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
 	}
 	answer, rest, _ := strings.Cut(string(out), "\n")
-	switch answer = strings.TrimSpace(answer); {
+	answer = strings.TrimSpace(answer)
+	switch {
 	case ctx.Err() != nil:
 		return false, "", ctx.Err()
 	case limited.Err() != nil:

@@ -45,7 +45,8 @@ func (t *Theory) validate() error {
 }
 
 func (t *Theory) resolve(u *use) error {
-	if u.fact = t.Fact(u.name); u.fact == nil {
+	u.fact = t.Fact(u.name)
+	if u.fact == nil {
 		return fmt.Errorf("unknown fact %q", u.name)
 	}
 	if u.args == nil {

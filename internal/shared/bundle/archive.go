@@ -294,7 +294,8 @@ func sameContents(root *os.Root, a, b string) bool {
 }
 
 func (b *Bundle) count() error {
-	if b.entries++; b.entries > b.limits.Files {
+	b.entries++
+	if b.entries > b.limits.Files {
 		return fmt.Errorf("more than %d files in archives: %w", b.limits.Files, errLimit)
 	}
 	return nil
@@ -306,7 +307,8 @@ func (b *Bundle) copy(w io.Writer, r io.Reader) (size int64, err error) {
 		var n int64
 		n, err = io.CopyN(w, r, min(8<<20, b.limits.Bytes-b.unpacked+1))
 		size += n
-		if b.unpacked += n; b.unpacked > b.limits.Bytes {
+		b.unpacked += n
+		if b.unpacked > b.limits.Bytes {
 			return size, b.tooLarge()
 		}
 		b.Report("unpacking", n)

@@ -192,7 +192,8 @@ func (b *Bundle) add(f File, depth int) error {
 			return nil
 		}
 	}
-	if b.Files = append(b.Files, f); len(b.Files) > b.limits.Files {
+	b.Files = append(b.Files, f)
+	if len(b.Files) > b.limits.Files {
 		return fmt.Errorf("%s: more than %d files: name only the logs and metadata directories", f.Arg, b.limits.Files)
 	}
 	return nil

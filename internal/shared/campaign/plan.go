@@ -210,7 +210,8 @@ func (s *splitter) add(j Job, size uint64, flags []string) error {
 	for left := j.Count; ; j.First += size {
 		j.Index, j.Count = len(s.jobs), min(left, size)
 		s.jobs = append(s.jobs, j)
-		if left -= j.Count; left == 0 {
+		left -= j.Count
+		if left == 0 {
 			return nil
 		}
 	}
@@ -245,7 +246,8 @@ func (s *splitter) matching(kind string, patterns []string, deep bool, args ...s
 		if err := d.Decode(&e); err != nil {
 			return nil, err
 		}
-		if e.Name = cmp.Or(e.Name, e.ID); !e.Live {
+		e.Name = cmp.Or(e.Name, e.ID)
+		if !e.Live {
 			entries, known = append(entries, e), append(known, e.Name)
 		}
 	}
@@ -256,7 +258,8 @@ func (s *splitter) matching(kind string, patterns []string, deep bool, args ...s
 		found := false
 		for _, e := range entries {
 			if ok, _ := path.Match(pattern, e.Name); e.Name == pattern || ok && !e.Family && (deep || !e.Deep) {
-				if found = true; !slices.Contains(names, e.Name) {
+				found = true
+				if !slices.Contains(names, e.Name) {
 					names = append(names, e.Name)
 				}
 			}

@@ -32,7 +32,8 @@ func Merge(dir string, jobs []Job) (*Report, error) {
 		if err != nil {
 			return nil, err
 		}
-		if results[i] = r; r == nil {
+		results[i] = r
+		if r == nil {
 			continue
 		}
 		for program, build := range r.Build {
@@ -116,7 +117,8 @@ func ranges(numbers []int) string {
 		for to = from; to+1 < len(numbers) && numbers[to+1] == numbers[to]+1; {
 			to++
 		}
-		if parts = append(parts, fmt.Sprint(numbers[from])); to > from {
+		parts = append(parts, fmt.Sprint(numbers[from]))
+		if to > from {
 			parts[len(parts)-1] += fmt.Sprint("-", numbers[to])
 		}
 	}

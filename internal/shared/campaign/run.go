@@ -159,7 +159,8 @@ type search struct {
 // search was interrupted.
 func (r *result) coverSearch(s *search) {
 	mark := func(group, name string, reached bool) {
-		if r.cover(group, name, 0); reached {
+		r.cover(group, name, 0)
+		if reached {
 			r.Coverage[group][name] = 1
 		}
 	}
@@ -214,7 +215,8 @@ func (r *result) addMutation(_ *json.Decoder, code int) error {
 	if code == 3 {
 		return errNoProgress
 	}
-	if r.Finished, r.Totals["mutations"] = true, 1; code == 1 {
+	r.Finished, r.Totals["mutations"] = true, 1
+	if code == 1 {
 		r.Failures = []Failure{{"the mutation is not caught as pinned", Shell(r.Job.Command(0))}}
 	}
 	return nil

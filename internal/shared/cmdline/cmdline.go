@@ -108,7 +108,8 @@ func normalize(root *cobra.Command, args []string) (*cobra.Command, []string, er
 		case hasValue:
 			args[i] = "--" + f.Name + "=" + value
 		default:
-			if args[i] = "--" + f.Name; f.NoOptDefVal == "" {
+			args[i] = "--" + f.Name
+			if f.NoOptDefVal == "" {
 				i++
 			}
 		}

@@ -120,7 +120,8 @@ func (c *racer) run() {
 		c.mu.Lock()
 		c.blocks = append(c.blocks, block.ProducerIDStart)
 		c.mu.Unlock()
-		if create(fmt.Sprint("own-", c.id, "-", round), c.id); c.id != host {
+		create(fmt.Sprint("own-", c.id, "-", round), c.id)
+		if c.id != host {
 			beat(true)
 			beat(false)
 		}

@@ -86,7 +86,8 @@ func containsAny(s string, parts ...string) bool {
 
 // resource returns the type and name of a resource that usually exists.
 func (g *generator) resource() (kind int8, name string) {
-	switch kind = mostly(g, oneOf(g, configdef.Topic, configdef.Topic, configdef.Topic, configdef.Broker, configdef.Group, configdef.Metrics), configdef.Topic, 0, 3, loggers); kind {
+	kind = mostly(g, oneOf(g, configdef.Topic, configdef.Topic, configdef.Topic, configdef.Broker, configdef.Group, configdef.Metrics), configdef.Topic, 0, 3, loggers)
+	switch kind {
 	case configdef.Topic:
 		name = g.topic()
 	case configdef.Broker, loggers:

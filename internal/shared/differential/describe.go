@@ -197,7 +197,8 @@ func errorCodes(resp kmsg.Response) []int16 {
 			}
 		}
 	}
-	if walk(reflect.ValueOf(resp).Elem()); len(codes) == 0 {
+	walk(reflect.ValueOf(resp).Elem())
+	if len(codes) == 0 {
 		return []int16{0}
 	}
 	return slices.Sorted(maps.Keys(codes))

@@ -89,7 +89,8 @@ func (s *Side) Run(e Episode) (all []Outcome, err error) {
 		kinds[step.Kind](g)
 		for _, o := range g.outcomes {
 			o.Step, o.follower = i, s.profile.Follower
-			if all = append(all, o); o.threw() && o.API != kmsg.FetchSnapshot.Name() {
+			all = append(all, o)
+			if o.threw() && o.API != kmsg.FetchSnapshot.Name() {
 				return all, nil
 			}
 		}
@@ -198,7 +199,8 @@ func Compare(kafka, kraftd []Outcome, t Table) *Difference {
 		ours.Intended = cmp.Or(ours.Intended, theirs.Intended)
 		snapshot := ours.API == kmsg.FetchSnapshot.Name()
 		if theirs.threw() && ours.Codes != nil && !slices.Contains(ours.Codes, 0) && !ours.threw() {
-			if ours.Intended = kafkaThrows; snapshot {
+			ours.Intended = kafkaThrows
+			if snapshot {
 				ours.Intended = snapshotErrors
 			}
 		}

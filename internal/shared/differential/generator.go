@@ -99,7 +99,8 @@ func (g *generator) send(c call) {
 		*g.collected = append(*g.collected, c.request())
 		return
 	}
-	if c.intended, g.intended = g.intended, ""; c.intended != "" && (!g.rarely(5) || g.profile.Upgrades) {
+	c.intended, g.intended = g.intended, ""
+	if c.intended != "" && (!g.rarely(5) || g.profile.Upgrades) {
 		g.tolerated = ""
 		return
 	}

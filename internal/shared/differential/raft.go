@@ -73,7 +73,8 @@ func (g *generator) beginEpoch() {
 func (g *generator) endEpoch() {
 	p, version := kmsg.EndQuorumEpochRequestTopicPartition{}, g.version(0, 1)
 	g.diverges(oldVersions, version == 0)
-	if p.LeaderID, p.LeaderEpoch = g.announcement(); p.LeaderID == 2 { // this request would start an election
+	p.LeaderID, p.LeaderEpoch = g.announcement()
+	if p.LeaderID == 2 { // this request would start an election
 		p.LeaderEpoch = 0
 	}
 	g.direct(&kmsg.EndQuorumEpochRequest{Version: version, ClusterID: g.clusterID(), Topics: some(g, func() kmsg.EndQuorumEpochRequestTopic {

@@ -253,7 +253,8 @@ func (s *Side) replay(e *records.Entry) {
 	case *records.RegisterBrokerRecord:
 		s.label(r.BrokerEpoch, "epoch")
 	case *records.DelegationTokenRecord:
-		if s.urgent = true; s.episode.labels[r.TokenID] == "" {
+		s.urgent = true
+		if s.episode.labels[r.TokenID] == "" {
 			s.label(r.TokenID, "token")
 			s.episode.tokens = append(s.episode.tokens, r.TokenID)
 		}
@@ -265,7 +266,8 @@ func (s *Side) replay(e *records.Entry) {
 			s.minISRChanges++
 		}
 	}
-	if s.stale = true; err == nil {
+	s.stale = true
+	if err == nil {
 		err = s.m.Replay(r, e.Offset)
 	}
 	if err != nil {

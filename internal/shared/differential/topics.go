@@ -105,7 +105,8 @@ func (g *generator) createPartitions() {
 		t := kmsg.CreatePartitionsRequestTopic{Topic: g.topic()}
 		factor, more := 1, oneOf[int32](g, 1, 1, 2)
 		for p := range g.m.PartitionsOf(g.topicID(t.Topic)) {
-			if t.Count++; t.Count == 1 {
+			t.Count++
+			if t.Count == 1 {
 				factor = len(p.Replicas)
 			}
 			g.diverges(firstPartition, len(p.Replicas) != factor)

@@ -60,7 +60,8 @@ func (l *shedding) closeWaiting() {
 
 func (l *shedding) Close() error {
 	l.mu.Lock()
-	if l.closed = true; l.spare != nil {
+	l.closed = true
+	if l.spare != nil {
 		l.spare.Close()
 		l.spare = nil
 	}

@@ -39,7 +39,8 @@ func Start(cmd *exec.Cmd) (*Process, error) {
 		runtime.LockOSThread() // Linux kills the child when the thread that started it ends
 		defer runtime.UnlockOSThread()
 		err := cmd.Start()
-		if started <- err; err == nil {
+		started <- err
+		if err == nil {
 			p.err = cmd.Wait()
 			close(p.exited)
 		}
@@ -82,7 +83,8 @@ func StartTest(t testing.TB, cmd *exec.Cmd) *Process {
 // KillAfter kills the process when the test ends, and logs the end of its output if the test has failed.
 func (p *Process) KillAfter(t testing.TB) {
 	t.Cleanup(func() {
-		if p.Kill(); t.Failed() {
+		p.Kill()
+		if t.Failed() {
 			t.Logf("%v:\n%s", p, Tail(p.Output(), 16<<10))
 		}
 	})

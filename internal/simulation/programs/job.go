@@ -140,7 +140,8 @@ func (r Runner) Shrink(job Job, result Result, runs int) (Job, Result, error) {
 	whole, events := job, result.Events
 	var err error
 	shrink.List(events, func(kept []simcluster.Event) bool {
-		if runs--; runs < 0 || err != nil {
+		runs--
+		if runs < 0 || err != nil {
 			return false
 		}
 		smaller := whole

@@ -40,7 +40,8 @@ func watch(pid int, cpuLimit, every time.Duration, done <-chan struct{}) error {
 		case <-time.After(every):
 		}
 		cpu, sleeps, known := threadsOf(pid)
-		if asleep++; !sleeps || cpu != last {
+		asleep++
+		if !sleeps || cpu != last {
 			asleep, last = 0, cpu
 		}
 		switch {

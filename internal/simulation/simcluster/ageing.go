@@ -38,7 +38,8 @@ func (c *Cluster) ageing() []Action {
 // the intact copies or take a backup before the repair. All other faults continue.
 func (c *Cluster) rot(r Random, n *Node) {
 	c.Settle()
-	if n.Held = n.serves.IsZero() || r.OneIn(2); n.Held { // damage during a start may end that process
+	n.Held = n.serves.IsZero() || r.OneIn(2)
+	if n.Held { // damage during a start may end that process
 		if r.OneIn(2) {
 			c.Stop(n)
 		} else {

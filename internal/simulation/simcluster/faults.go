@@ -88,7 +88,8 @@ func (c *Cluster) stallTransfer() Action {
 					continue
 				}
 				outage := min(stallUnits*c.Unit, c.untilCalm())
-				if c.disturb(outage); r.OneIn(2) {
+				c.disturb(outage)
+				if r.OneIn(2) {
 					c.Nodes[i].Computer.Inject(simhost.Paused, outage)
 				} else {
 					c.Partition(c.Nodes[i:i+1], outage)

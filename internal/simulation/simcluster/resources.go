@@ -154,7 +154,8 @@ func (c *Cluster) checkReleased(n *Node, p *simhost.Process) {
 			c.Counts["checked: resources after a stop"]++
 			return
 		}
-		if tries++; tries > 10*leakUnits {
+		tries++
+		if tries > 10*leakUnits {
 			c.Failf("leak", "node %d has stopped, and still holds %+v", n.ID, u)
 		}
 	}

@@ -82,7 +82,8 @@ func (c *Cluster) damageFile(r Random, n *Node, name string, content []byte, kin
 		c.overwrite(n, name, sector, make([]byte, min(fs.SectorSize, len(content)-sector)))
 	case badSector:
 		spoiled, err := n.Computer.SpoilSector(name, int64(at))
-		if c.Must(err); !spoiled {
+		c.Must(err)
+		if !spoiled {
 			return
 		}
 	case lostWrite, misdirectedWrite:
@@ -149,7 +150,8 @@ func (c *Cluster) overwrite(n *Node, name string, at int, b []byte) {
 // edit changes a file durably and in place, so that a process which has it open sees the change.
 func (c *Cluster) edit(n *Node, name string, change func(fs.File) error) {
 	f, err := n.Computer.Disk().Open(name)
-	if c.Must(err); err == nil {
+	c.Must(err)
+	if err == nil {
 		defer f.Close()
 		c.Must(change(f))
 		c.Must(f.Sync())

@@ -22,7 +22,8 @@ func (c *Cluster) Rush(operate func(r Random, n *Node, client int)) Action {
 		commit := c.Hardware.Flush + 2*c.Hardware.Latency
 		c.disturb(rushClients * rushOperations * commit)
 		c.Go(func() {
-			if c.Sleep(r.UpTo(rushOperations * commit)); c.Calm() {
+			c.Sleep(r.UpTo(rushOperations * commit))
+			if c.Calm() {
 				return
 			}
 			for _, victim := range victims {

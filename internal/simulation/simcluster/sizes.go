@@ -13,7 +13,8 @@ func (c *Cluster) drawSizes() {
 		return
 	}
 	c.Hardware.DiskRate = Pick(c.Random, 20<<20, 500<<20)
-	if c.Large = c.Seed%largeEvery == 0; c.Large {
+	c.Large = c.Seed%largeEvery == 0
+	if c.Large {
 		c.Hardware.Bandwidth, c.Hardware.Window = 0, Pick(c.Random, 256<<10, 1<<20)
 	}
 }
@@ -26,7 +27,8 @@ func (c *Cluster) LargeSize(r Random, limit int) int {
 		return 0
 	}
 	size := Pick(r, 8, 16, 16, 32, 64, 64, 128, 256, 256, 512, 512, 1024) << 10
-	if size += Pick(r, r.IntN(256)-128, r.IntN(size/2)); r.OneIn(40) {
+	size += Pick(r, r.IntN(256)-128, r.IntN(size/2))
+	if r.OneIn(40) {
 		size = limit
 	}
 	size = min(size, limit)

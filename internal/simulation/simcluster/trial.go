@@ -51,7 +51,8 @@ const (
 // hold ends a node's process in some way, and keeps it down.
 func (c *Cluster) hold(n *Node, how stopping) {
 	c.Logf("node %d is %s", n.ID, how)
-	switch n.Held = how != running; {
+	n.Held = how != running
+	switch {
 	case how == stopped:
 		c.Stop(n)
 	case how == killed && n.Running():

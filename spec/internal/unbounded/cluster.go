@@ -75,7 +75,8 @@ func (c *cluster) replica(id kraft.ID) *kraft.Replica { return c.cut.Replicas[id
 func (c *cluster) apply(e *event) bool {
 	if e.action == faultsStop {
 		run := live.SettleEach(c.sys, c.cut.Replicas)
-		if c.excused = run.Excused; run.Problem != "" {
+		c.excused = run.Excused
+		if run.Problem != "" {
 			c.violated = c.violated.With(settles)
 		}
 		return true
@@ -83,7 +84,8 @@ func (c *cluster) apply(e *event) bool {
 	r, ctx := c.replica(e.who), &c.contexts[e.who.Index()]
 	var m *kraft.Msg
 	if e.cause != 0 {
-		if m = c.sent[e.cause]; m == nil || m.Dst != e.who || kraft.HandlerOf(m) != e.action || !ctx.Understands(m) {
+		m = c.sent[e.cause]
+		if m == nil || m.Dst != e.who || kraft.HandlerOf(m) != e.action || !ctx.Understands(m) {
 			return false
 		}
 	}
@@ -127,7 +129,8 @@ func (c *cluster) arguments(e *event, r *kraft.Replica, m *kraft.Msg) kraft.Args
 	case kraft.ActionFinishSnapshot:
 		args.SnapshotEnd = r.SnapshotInProgress
 	case kraft.ActionAdvanceLogStart: // to the latest snapshot, or else amount-1 records before the end
-		if args.LogStart = r.Snapshots.Latest().End; amount > 0 {
+		args.LogStart = r.Snapshots.Latest().End
+		if amount > 0 {
 			args.LogStart = batchEnd(&r.Log, end-amount+1)
 		}
 	case kraft.ActionLoseRecords: // amount records are lost

@@ -42,7 +42,8 @@ func (s *schedule) divide(a, b *kraft.Replica) (side kraft.Set, ok bool) {
 func (s *schedule) separateAndElect(side kraft.Set, candidates ...*kraft.Replica) {
 	s.stalled = 0
 	for _, r := range s.cut.Replicas {
-		if s.side[r.ID.Index()] = 0; side.Has(r.ID) {
+		s.side[r.ID.Index()] = 0
+		if side.Has(r.ID) {
 			s.side[r.ID.Index()] = 1
 		}
 		// Followers refuse pre-votes until their own timers have fired.

@@ -67,7 +67,8 @@ func Take(o module.WalkOptions, watch func(*kraft.Model, *Step)) (*module.Walk, 
 	s.result.Fired = make([]uint64, faultsStop+1)
 	s.result.Panic = guarded(func() {
 		for tick := 0; tick < ticks && s.stalled < maxStall*maxStalls && !s.violated.Any(); tick++ {
-			if s.tick(); s.oneIn(progressEvery) {
+			s.tick()
+			if s.oneIn(progressEvery) {
 				s.checkProgress()
 			}
 		}
@@ -97,7 +98,8 @@ func (s *schedule) reaches(from, to kraft.ID) bool { return s.side[from.Index()]
 
 // take applies an event if it is enabled, and lets the network treat the message that it sends.
 func (s *schedule) take(e event) bool {
-	if e.id = len(s.events) + 1; s.violated.Any() || !s.apply(&e) {
+	e.id = len(s.events) + 1
+	if s.violated.Any() || !s.apply(&e) {
 		return false
 	}
 	s.events = append(s.events, e)
@@ -262,7 +264,8 @@ func (s *schedule) deliver(cause int) {
 }
 
 func (s *schedule) tick() {
-	if s.stalled++; s.stalled%(2*maxStall) == 0 {
+	s.stalled++
+	if s.stalled%(2*maxStall) == 0 {
 		clear(s.side[:])
 	} else if s.stalled%maxStall == 0 || s.chance(s.partition) {
 		s.repartition()
@@ -392,7 +395,8 @@ func (s *schedule) lead(r *kraft.Replica) {
 	case s.chance(s.change) && s.changeVoters(r):
 	case s.chance(s.read) && s.take(event{who: r.ID, action: kraft.ActionStartRead, overlap: s.model.OverlapReads && r.Reading}):
 	case s.chance(s.write) && s.queued[r.ID.Index()] == 0:
-		if e.action = kraft.ActionAppend; s.model.Queue {
+		e.action = kraft.ActionAppend
+		if s.model.Queue {
 			e.action = kraft.ActionQueueAppend
 		}
 		s.take(e)

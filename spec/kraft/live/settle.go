@@ -153,7 +153,8 @@ func (s *Settling) run() {
 			wrote = s.take(leader, kraft.ActionAppend, nil, kraft.Args{Records: 1})
 			s.Problem = "the leader accepts no record"
 		default:
-			if calm++; calm == calmRounds {
+			calm++
+			if calm == calmRounds {
 				s.Problem = ""
 				s.stopExempt(leader)
 				return
@@ -202,7 +203,8 @@ var expired = []kraft.ActionID{
 
 // act plays one replica's part of a round.
 func (s *Settling) act(r *kraft.Replica) {
-	if s.timer[r.ID.Index()]--; s.timer[r.ID.Index()] <= 0 {
+	s.timer[r.ID.Index()]--
+	if s.timer[r.ID.Index()] <= 0 {
 		for _, a := range expired {
 			if s.take(r, a, nil, kraft.Args{}) {
 				break

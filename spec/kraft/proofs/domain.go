@@ -337,7 +337,8 @@ func (s *ProofState) drawPair(d contract.Dice, kind kraft.Kind, wanted func(dst,
 			for j := range s.replicas() {
 				dst, src := &s.Replicas[i], &s.Replicas[j]
 				if e := dst.Election.Epoch; i != j && e <= src.Election.Epoch && wanted(dst, src) {
-					if n++; oneIn(d, n) {
+					n++
+					if oneIn(d, n) {
 						m.Src, m.Dst, m.Epoch = src.ID, dst.ID, e
 					}
 				}

@@ -164,7 +164,8 @@ var logInvariant = []Conjunct{
 		}
 		at := kraft.Offset(0)
 		for _, r := range l.Runs() {
-			if at += kraft.Offset(r.Count); at > begin && r.Epoch != e {
+			at += kraft.Offset(r.Count)
+			if at > begin && r.Epoch != e {
 				return false
 			}
 		}

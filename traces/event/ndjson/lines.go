@@ -135,7 +135,8 @@ func (l *Lines) any() ([]byte, error) {
 		l.start = l.next
 		return nil, l.Wrap(err)
 	}
-	if l.ending = err == nil; l.ending {
+	l.ending = err == nil
+	if l.ending {
 		b = b[:len(b)-1]
 	}
 	return b, nil

@@ -41,12 +41,14 @@ type Object[T any] []Field[T]
 func (o Object[T]) Read(s *Scanner, v *T) (seen uint32) {
 	s.Object()
 	for i := 0; ; i++ {
-		if i += o[i:].follows(s, seen == 0); i == len(o) {
+		i += o[i:].follows(s, seen == 0)
+		if i == len(o) {
 			key := s.Key(seen == 0)
 			if key == nil {
 				break
 			}
-			if i = slices.IndexFunc(o, func(f Field[T]) bool { return f.Name == string(key) }); i < 0 {
+			i = slices.IndexFunc(o, func(f Field[T]) bool { return f.Name == string(key) })
+			if i < 0 {
 				s.Unknown()
 				s.In(key)
 				return seen
@@ -56,7 +58,8 @@ func (o Object[T]) Read(s *Scanner, v *T) (seen uint32) {
 			s.Once(&seen, 1<<i)
 		}
 		seen |= 1 << i
-		if o[i].read(s, v); s.Failed() {
+		o[i].read(s, v)
+		if s.Failed() {
 			s.In([]byte(o[i].Name))
 			return seen
 		}
@@ -124,7 +127,8 @@ func Each[V any](s *Scanner, list *[]V, read func(s *Scanner, v *V)) {
 	for i := 0; s.Element(i == 0); i++ {
 		var none V
 		*list = append(*list, none)
-		if read(s, &(*list)[i]); s.Failed() {
+		read(s, &(*list)[i])
+		if s.Failed() {
 			s.InElement(i)
 			return
 		}

@@ -489,7 +489,8 @@ func (s *Scanner) End() {
 	if s.err != nil {
 		return
 	}
-	if s.space(); s.i < len(s.b) {
+	s.space()
+	if s.i < len(s.b) {
 		s.Fail("unexpected data after the object")
 	}
 }

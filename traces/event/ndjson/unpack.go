@@ -39,7 +39,8 @@ func (e *expanding) Read(b []byte) (int, error) {
 		return 0, zstd.ErrDecoderClosed
 	}
 	n, err := e.unpacked.Read(b)
-	if e.out += int64(n); e.out > MostUnpacked && e.out/MostRatio > e.in {
+	e.out += int64(n)
+	if e.out > MostUnpacked && e.out/MostRatio > e.in {
 		return 0, errTooDense
 	}
 	if errors.Is(err, zstd.ErrWindowSizeExceeded) || errors.Is(err, zstd.ErrDecoderSizeExceeded) {
@@ -84,7 +85,8 @@ func (l *Lines) text(r io.Reader) (io.Reader, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot decompress the file: %w", err)
 	}
-	if l.compressed = x.unpacked != nil; l.compressed {
+	l.compressed = x.unpacked != nil
+	if l.compressed {
 		in = bufio.NewReaderSize(x, 1<<16)
 		head, _ = in.Peek(512)
 	}

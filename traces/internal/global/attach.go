@@ -56,7 +56,8 @@ func (ws *Engine) ScanRecordings() error {
 			c.past[n] = c.past[n].With(n)
 		}
 	}
-	if c.Partial = c.Partial || ws.Step.Omitted.Node; !c.Partial {
+	c.Partial = c.Partial || ws.Step.Omitted.Node
+	if !c.Partial {
 		return nil
 	}
 	c.whole, c.AssumedBy, ws.Queue.Leaders = true, map[string]int{}, map[int32]int32{}

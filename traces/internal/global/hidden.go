@@ -113,9 +113,11 @@ func (ws *Engine) anyHidden(waiting []int) bool {
 	var all []*State
 	before := ws.List
 	for _, n := range waiting {
-		if ws.List = before; ws.hiddenSend(n) {
+		ws.List = before
+		if ws.hiddenSend(n) {
 			for _, w := range ws.List {
-				if all = ws.join(all, w); len(all) > ws.Budget.MaxWorlds {
+				all = ws.join(all, w)
+				if len(all) > ws.Budget.MaxWorlds {
 					ws.Budget.Exhausted = true
 				}
 			}
@@ -124,7 +126,8 @@ func (ws *Engine) anyHidden(waiting []int) bool {
 			break
 		}
 	}
-	if ws.List = before; len(all) == 0 || ws.Budget.Exhausted {
+	ws.List = before
+	if len(all) == 0 || ws.Budget.Exhausted {
 		return false
 	}
 	ws.List = all
@@ -178,7 +181,8 @@ func (ws *Engine) produce(list []*State, w *State, s, n int) []*State {
 		}
 		to.Bag[id] = sent
 		found = true
-		if list = ws.join(list, to); len(list) > ws.Budget.MaxWorlds {
+		list = ws.join(list, to)
+		if len(list) > ws.Budget.MaxWorlds {
 			ws.Budget.Exhausted = true
 		}
 		return true
@@ -203,7 +207,8 @@ func (ws *Engine) SendOf(w *step.View, s int, r *kraft.Replica, want *event.Mess
 		last.Action = kraft.HandlerOf(m)
 		args.Dst = kraft.Nobody
 		if ws.Step.RecordsOmitted(want) {
-			if args.Count = 0; want.Bytes > 0 {
+			args.Count = 0
+			if want.Bytes > 0 {
 				args.Count = max(0, int64(r.Log.End()-m.Offset))
 			}
 		}
@@ -216,7 +221,8 @@ func (ws *Engine) SendOf(w *step.View, s int, r *kraft.Replica, want *event.Mess
 	last.Reached = ws.Step.Ctx.Reached
 	l := &step.SentMessage{Msg: ws.Step.Sent()[0], Gen: ws.Queue.Generation(), Inc: ws.Queue.Nodes[n].Inc, By: step.Origin{Node: ws.Members.IDs[s], Index: -1}}
 	if l.Msg.Read != 0 {
-		if l.Read = read; ws.Queue.Nodes[s].Source == nil {
+		l.Read = read
+		if ws.Queue.Nodes[s].Source == nil {
 			l.Read = want.Read // nothing else shows the read's number
 		}
 	}

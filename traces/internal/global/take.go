@@ -181,7 +181,8 @@ func (ws *Engine) commit(w *State, n int, o *step.Outcome, e *event.Event) contr
 	var received *step.SentMessage
 	if step.Receives(e) {
 		received = w.Bag[step.IDOf(e.Recv)]
-		if ws.newInPast = received.Past; received.Assumed {
+		ws.newInPast = received.Past
+		if received.Assumed {
 			w.monitor.NoteStarts(&o.Replica)
 		}
 	}

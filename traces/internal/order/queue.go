@@ -191,7 +191,8 @@ func NeverSent(inputs []Input, see func(e *event.Event)) (map[step.MessageID]boo
 			}
 			for i := range e.Send {
 				id := step.IDOf(&e.Send[i])
-				if sent[id] = true; missing[id] {
+				sent[id] = true
+				if missing[id] {
 					delete(missing, id)
 				}
 			}
@@ -297,7 +298,8 @@ func (q *Queue) Done(n int) {
 	d.Inc, d.seq, d.step = e.Inc, e.Seq, e.Step
 	if step.Receives(e) && len(q.Unlogged)+len(q.Awaited) > 0 {
 		id := step.IDOf(e.Recv)
-		if delete(q.Unlogged, id); q.Awaited[id] > 1 {
+		delete(q.Unlogged, id)
+		if q.Awaited[id] > 1 {
 			q.Awaited[id]--
 		} else {
 			delete(q.Awaited, id)
@@ -333,13 +335,15 @@ func (q *Queue) Prescan() error {
 		}
 		if step.Receives(e) {
 			id := step.IDOf(e.Recv)
-			if q.Awaited[id]++; first[id] == nil {
+			q.Awaited[id]++
+			if first[id] == nil {
 				first[id] = e.Recv
 			}
 		}
 		for i := range e.Send {
 			m := &e.Send[i]
-			if leads(m); m.Response || m.External {
+			leads(m)
+			if m.Response || m.External {
 				continue
 			}
 			now := at{m.Conn.Inc, m.Correlation}

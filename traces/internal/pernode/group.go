@@ -318,7 +318,8 @@ func (ss *Engine) effectOf(s *group, n int, o *step.Outcome, e *event.Event, aft
 	if _, given := step.DigestOf(e); given {
 		t.note = step.DigestKeyOf(&after.replica.Log)
 		_, known := s.Digests[t.note]
-		if t.notes = !known; known {
+		t.notes = !known
+		if known {
 			t.note = step.DigestKey{}
 		}
 	}

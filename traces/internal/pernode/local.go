@@ -302,7 +302,8 @@ func (s *reach) after(from *reach, step *step.Hidden, sent *sentEntry) reach {
 	if sent == nil {
 		return at
 	}
-	if at.gap = 0; !sent.id.Response {
+	at.gap = 0
+	if !sent.id.Response {
 		at.inc = sent.id.Conn.Inc
 	}
 	if s.done == nil {
@@ -425,7 +426,8 @@ func (ss *Engine) sendOwed(sc *group, n int, s *reach, to *goal, yield func(*rea
 		}
 		ss.budget.Tries++
 		if step, sent := ss.global.SendOf(&ss.shown, n, from.r, m.Message); sent != nil {
-			if ss.spare = step; !yield(from, &ss.spare, &sentEntry{m.ID, sent, m.At}) {
+			ss.spare = step
+			if !yield(from, &ss.spare, &sentEntry{m.ID, sent, m.At}) {
 				return
 			}
 		}

@@ -140,7 +140,8 @@ func (ss *Engine) updatePast(n int, e *event.Event) {
 	if step.Receives(e) {
 		id := step.IDOf(e.Recv)
 		if i, is := s.index[id]; is {
-			if s.knows[n] = s.knows[n].with(i); s.taken[i] == 0 {
+			s.knows[n] = s.knows[n].with(i)
+			if s.taken[i] == 0 {
 				s.taken[i] = ss.queue.Stats.Events + 1
 			}
 		} else {
@@ -177,7 +178,8 @@ func (ss *Engine) searchUntraced(sc *group, events int64) *reach {
 	for i := range all.owed {
 		if t := all.taken[i]; t > 0 && t <= events {
 			to.owed = append(to.owed, all.owed[i])
-			if want = want.with(i); all.owed[i].ID.Response {
+			want = want.with(i)
+			if all.owed[i].ID.Response {
 				to.answered[all.owed[i].ID.Other()] = all.never
 			}
 		}
@@ -239,7 +241,8 @@ func (ss *Engine) searchUntraced(sc *group, events int64) *reach {
 		// A message that needs no change of state can be sent at once, without loss of generality.
 		free := false
 		ss.sendOwed(sc, n, s, to, func(from *reach, last *step.Hidden, sent *sentEntry) bool {
-			if free = from == s && step.SameReplica(s.r, &last.After); free {
+			free = from == s && step.SameReplica(s.r, &last.After)
+			if free {
 				add(s.after(from, last, sent), last)
 			}
 			return !free
@@ -266,7 +269,8 @@ func (ss *Engine) CheckUntraced() (first int64) {
 	}
 	try := func(events int64) bool {
 		for i, sc := range ss.list {
-			if ss.untracedNode.path = ss.searchUntraced(sc, events); ss.untracedNode.path != nil {
+			ss.untracedNode.path = ss.searchUntraced(sc, events)
+			if ss.untracedNode.path != nil {
 				ss.list[0], ss.list[i] = ss.list[i], ss.list[0]
 				return true
 			}

@@ -105,7 +105,8 @@ func (f *Found) addFiles(files []bundle.File) error {
 			s.problem = errors.New("not a regular file")
 		} else {
 			s.info = info
-			if s.problem = err; err == nil {
+			s.problem = err
+			if err == nil {
 				s.identify()
 			}
 		}

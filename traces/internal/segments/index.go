@@ -28,7 +28,8 @@ func (s *source) index() error {
 	lines := bufio.NewReaderSize(in, 1<<16)
 	for at := s.whole; ; {
 		piece, err := lines.ReadSlice('\n')
-		if at += int64(len(piece)); at-s.whole > ndjson.MaxLine {
+		at += int64(len(piece))
+		if at-s.whole > ndjson.MaxLine {
 			tooLong := fmt.Errorf("the line is longer than %d bytes", ndjson.MaxLine)
 			return &ndjson.FileError{Name: s.Name, Line: s.lines + 1, Offset: s.whole, Err: tooLong}
 		}

@@ -141,7 +141,8 @@ func (n *Node) open() (err error) {
 	n.previous, n.current, n.queue, n.entries = n.current, s, n.queue[1:], 0
 	s.progress, s.gaps = progress{begun: true, from: s.best}, nil
 	n.show(s.best)
-	if n.Item.Trace = s.best.header == nil; n.Item.Trace {
+	n.Item.Trace = s.best.header == nil
+	if n.Item.Trace {
 		n.endProcess()
 		n.Item.Break, n.header = true, nil
 	}
@@ -170,7 +171,8 @@ func (n *Node) show(p *part) {
 	defer c.close()
 	count := int64(0)
 	for _, earlier := range p.source.parts {
-		if earlier.entries = count; earlier == p {
+		earlier.entries = count
+		if earlier == p {
 			return
 		}
 		c.each(earlier, func(*event.Entry) bool { count++; return true })

@@ -47,7 +47,8 @@ func (n *Node) update(copies []*part) {
 			s = &segment{place: p.place}
 			n.known[p.place] = s
 		}
-		if s.copies = append(s.copies, p); len(s.copies) == 1 {
+		s.copies = append(s.copies, p)
+		if len(s.copies) == 1 {
 			n.present, s.offset = append(n.present, s), p.start
 		}
 		s.offset = min(s.offset, p.start)

@@ -146,7 +146,8 @@ func (s *source) identify() {
 	s.unpacked.close()
 	s.kind, s.unpacked, s.parts, s.whole, s.lines, s.tail = otherKind, unpacked{}, nil, 0, 0, nil
 	if s.handle == nil {
-		if s.handle, s.problem = os.Open(s.Path); s.problem != nil {
+		s.handle, s.problem = os.Open(s.Path)
+		if s.problem != nil {
 			return
 		}
 	}
@@ -222,7 +223,8 @@ func (s *source) measure() {
 		return
 	}
 	in, err := s.decoded()
-	if p.end = 0; err == nil {
+	p.end = 0
+	if err == nil {
 		defer in.Close()
 		p.end, err = io.Copy(io.Discard, in)
 	}

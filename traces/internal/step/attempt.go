@@ -65,7 +65,8 @@ func (v *Verifier) Apply(w *View, n int, base *kraft.Replica, first bool, e *eve
 	switch {
 	case e.Attach != nil || e.Detach != nil: // nothing happens
 		before := c.N
-		if v.State(c, base, &e.State); c.N == before {
+		v.State(c, base, &e.State)
+		if c.N == before {
 			*v.outcome() = Outcome{Replica: *base, Stutter: true, Read: w.Reading[n]}
 		}
 	case first && (e.Action == kraft.ActionRestart.String() || e.Action == ""):
@@ -242,7 +243,8 @@ func (v *Verifier) handle(w *View, n int, base *kraft.Replica, a kraft.ActionID,
 				part.Msg.Records = l.Msg.Records.Slice(0, k)
 			}
 			try := Comparison{Verbose: c.Verbose}
-			if v.attemptWith(w, n, base, a, part, e, &try); try.N < least.N {
+			v.attemptWith(w, n, base, a, part, e, &try)
+			if try.N < least.N {
 				least = try
 			}
 		}
@@ -310,7 +312,8 @@ func (v *Verifier) attemptWith(w *View, n int, base *kraft.Replica, a kraft.Acti
 	}
 	args := v.args(a, base, e, c)
 	if sends := Sends(e); a == kraft.ActionHandleFetchRequest && len(sends) > 0 && v.RecordsOmitted(&sends[0]) {
-		if args.Count = 0; sends[0].Bytes > 0 {
+		args.Count = 0
+		if sends[0].Bytes > 0 {
 			args.Count = max(0, int64(base.Log.End()-m.Offset))
 		}
 	}
@@ -614,7 +617,8 @@ func (v *Verifier) restartFrom(w *View, n int, base *kraft.Replica, e *event.Eve
 			v.Precede(was, Hidden{Action: kraft.ActionLoseDisk, After: lost})
 		}
 	}
-	if c.N = least.N; c.Verbose {
+	c.N = least.N
+	if c.Verbose {
 		c.List = least.List
 	}
 }

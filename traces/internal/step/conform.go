@@ -261,10 +261,12 @@ func (v *Verifier) runs(c *Comparison, at, field string, want []kraft.Run, seen 
 			return
 		}
 		n := min(left, right)
-		if left -= n; left == 0 {
+		left -= n
+		if left == 0 {
 			i++
 		}
-		if right -= n; right == 0 {
+		right -= n
+		if right == 0 {
 			j++
 		}
 	}

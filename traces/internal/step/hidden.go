@@ -58,7 +58,8 @@ func appendCounts(r *kraft.Replica, e *event.Event, want *event.Message) []int64
 		}
 	}
 	shows := func(m *event.Message) {
-		if add(m.HighWatermark); m.Kind == event.Fetch && m.Response {
+		add(m.HighWatermark)
+		if m.Kind == event.Fetch && m.Response {
 			add(m.Offset + Count(m.Records))
 		}
 	}

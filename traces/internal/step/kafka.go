@@ -109,7 +109,8 @@ func (k *Kafka) waived(c *kraft.Ctx, a kraft.ActionID, r *kraft.Replica) kraft.G
 func (k *Kafka) addressee(c *kraft.Ctx, a kraft.ActionID, r *kraft.Replica, dst kraft.ID) kraft.ID {
 	known := c.VoterSet(r)
 	if a == kraft.ActionSendFetch || a == kraft.ActionSendFetchSnapshot {
-		if known = 0; r.Election.Leader != kraft.Nobody {
+		known = 0
+		if r.Election.Leader != kraft.Nobody {
 			known = kraft.SetOf(r.Election.Leader)
 		}
 	}
@@ -185,7 +186,8 @@ func (v *Verifier) learnLeader(base *kraft.Replica, e *event.Event, c *Compariso
 	if base.Role == kraft.Follower && m.Epoch == base.Election.Epoch && e.Recv.Error == 0 {
 		o.Replica.HasFetched = true
 	}
-	if v.State(c, &o.Replica, &e.State); c.N == before {
+	v.State(c, &o.Replica, &e.State)
+	if c.N == before {
 		*v.outcome() = o
 	}
 }

@@ -187,7 +187,8 @@ func (s *Shared) Digest(n int, l *kraft.Log) (noted NotedDigest, known bool) {
 	if key == last.key && key.End > 0 {
 		return last.noted, true
 	}
-	if noted, known = s.Digests[key]; known {
+	noted, known = s.Digests[key]
+	if known {
 		last.key, last.noted = key, noted
 	}
 	return noted, known

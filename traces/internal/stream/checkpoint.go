@@ -48,7 +48,8 @@ func (s *Engine) Checkpoint(id int32) (*event.Replica, *event.Event) {
 	e := &event.Event{
 		Node: taken.Node, Inc: taken.Inc, Seq: taken.Seq, Step: taken.Step, State: taken.State, Attach: s.attach(n),
 	}
-	if e.State.Voters = d.voters(); e.State.Voters != nil {
+	e.State.Voters = d.voters()
+	if e.State.Voters != nil {
 		e.State.Has |= event.HasVoters
 	}
 	if latest := r.Snapshots.Latest(); latest.End > 0 {
@@ -65,7 +66,8 @@ func (s *Engine) attach(n int) *event.Attach {
 	a.Voters = d.votersBelow(int64(r.LogStart))
 	end := int64(r.LogStart)
 	for i := range a.Log {
-		if end += a.Log[i].Count; a.Log[i].Voters != nil {
+		end += a.Log[i].Count
+		if a.Log[i].Voters != nil {
 			a.Log[i].Voters = d.votersBelow(end) // with their directories
 		}
 	}

@@ -168,7 +168,8 @@ func (s *Engine) receive(n int, e *event.Event, m *step.SentMessage) {
 		}
 	}
 	if m.Msg.Kind == kraft.Fetch && m.Msg.Response { // the specification counts losses in place of connections
-		if m.Msg.Losses = s.w.Replicas[n].Losses; e.Recv.Conn.Inc != e.Inc {
+		m.Msg.Losses = s.w.Replicas[n].Losses
+		if e.Recv.Conn.Inc != e.Inc {
 			m.Msg.Losses--
 		}
 	}

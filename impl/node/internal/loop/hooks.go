@@ -104,7 +104,8 @@ func (l *stepper) SendResponse(conn core.ConnID, correlation int32, m *core.Mess
 	h := a.header
 	h.Correlation = correlation
 	f := server.NewFrame()
-	if f.Error, f.Shared, l.shared = m.Error, l.shared, nil; f.Shared != nil {
+	f.Error, f.Shared, l.shared = m.Error, l.shared, nil
+	if f.Shared != nil {
 		f.B, f.At = a.on.Codec().AppendWithoutRecords(f.B[:0], h, m)
 	} else {
 		f.B = a.on.Codec().AppendResponse(f.B[:0], h, m)

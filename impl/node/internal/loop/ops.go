@@ -344,7 +344,8 @@ func (l *stepper) finish() {
 			default:
 				if i == 0 {
 					epoch, _ = l.cfg.Driver.Log().EpochOf(offset)
-					if l.batcher = nil; !l.replica.Distant() {
+					l.batcher = nil
+					if !l.replica.Distant() {
 						l.batcher = newBatcher(group)
 					}
 				}

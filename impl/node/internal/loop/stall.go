@@ -152,7 +152,8 @@ func (l *stepper) Lost(c *peers.Conn, cause error) {
 	if !c.Fetching() || c.Peer != s.Leader {
 		return
 	}
-	if l.stalls.lost++; l.stalls.lost >= lostResponses {
+	l.stalls.lost++
+	if l.stalls.lost >= lostResponses {
 		l.stall(StallResponseLost, "leader %d at %s accepts connections, but the last %d fetches failed (%v): check the leader's log, and the network for packet loss and MTU problems",
 			c.Peer, c.Addr, l.stalls.lost, cause)
 	}

@@ -80,7 +80,8 @@ func (l *stepper) description() *event.Replica {
 // firstDescription is description at the start, with what a repair has done before that.
 func (l *stepper) firstDescription() *event.Replica {
 	d, s := l.description(), l.replica.State()
-	if d.Patched = l.cfg.Repaired; d.Patched && s.Floor != (core.Position{}) {
+	d.Patched = l.cfg.Repaired
+	if d.Patched && s.Floor != (core.Position{}) {
 		asksEnd := s.Floor == core.Position{End: core.Beyond, Epoch: s.Epoch}
 		d.LoseRecords = &event.LoseRecords{Remaining: int64(s.LogEnd), KnowsEnd: !asksEnd}
 	}

@@ -33,7 +33,8 @@ func (n *Loop) give(in input) bool {
 func (n *Loop) turn(in *input) (done bool) {
 	select {
 	case l := <-n.idle:
-		if done = in != nil && len(n.inputs) == 0; done {
+		done = in != nil && len(n.inputs) == 0
+		if done {
 			l.do(func() error { return l.stepOrHold(in) })
 		}
 		l.work()

@@ -73,7 +73,8 @@ func (p *Pool) dialed(d *dialState, peer core.ReplicaID, addr string, err error)
 	if d.failures < 16 {
 		wait = min(wait, least<<d.failures)
 	}
-	if d.failures++; d.failures == 1 {
+	d.failures++
+	if d.failures == 1 {
 		d.since = time.Now()
 	}
 	// Add 20 % of jitter, so that nodes that lost a peer together do not reconnect together

@@ -65,7 +65,8 @@ func (c *Conn) run() {
 			return
 		}
 		m, code, err := c.exchange(&q)
-		if c.reading = m != nil; c.reading {
+		c.reading = m != nil
+		if c.reading {
 			c.conn.SetDeadline(time.Time{}) // the core times requests out
 			c.now.Init(c.conn.Conn)
 			if !c.now.OK() {

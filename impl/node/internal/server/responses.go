@@ -182,7 +182,8 @@ func (c *Conn) writeResponse(f *Frame) error {
 	for ; len(body) > 0; before = nil {
 		n := min(len(body), writeBytes)
 		part := net.Buffers{before, body[:n], nil}
-		if body = body[n:]; len(body) == 0 {
+		body = body[n:]
+		if len(body) == 0 {
 			part[2] = after
 		}
 		part = slices.DeleteFunc(part, func(b []byte) bool { return len(b) == 0 })

@@ -39,7 +39,8 @@ func (Language) ParseFlawed(text string, refs []schema.Reference) (schema.Schema
 	for _, r := range refs {
 		if !seen[r.Text] {
 			seen[r.Text] = true
-			if p.parse(r.Text); p.err != nil {
+			p.parse(r.Text)
+			if p.err != nil {
 				return nil, fmt.Errorf("reference %s: %w", r.Name, p.err)
 			}
 		}

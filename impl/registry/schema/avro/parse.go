@@ -154,7 +154,8 @@ func (p *parser) schema(v any, space string, to **node) {
 			*to = &node{kind: v}
 		} else if *to = lookup(p.named, v, space); *to == nil {
 			p.links = append(p.links, func() {
-				if *to = lookup(p.named, v, space); *to == nil && attributes[v] != nil {
+				*to = lookup(p.named, v, space)
+				if *to == nil && attributes[v] != nil {
 					p.fail(`%q is not a type name: write {"type": %[1]q, …} in its place`, v)
 				} else if *to == nil {
 					p.fail("unknown type %q", v)
@@ -235,7 +236,8 @@ func (p *parser) define(v map[string]any, kind, space string) *node {
 		p.enum(n, v)
 	case "fixed":
 		size, err := strconv.ParseInt(fmt.Sprint(v["size"]), 10, 64)
-		if n.size = size; err != nil || size < 0 {
+		n.size = size
+		if err != nil || size < 0 {
 			p.fail("fixed %s: size %s is not a non-negative integer", n.name, schema.JSON(v["size"]))
 		} else if _, ok := v["size"].(string); ok || size > math.MaxInt32 {
 			p.flawed("fixed %s: size must be a JSON number up to %d", n.name, math.MaxInt32)
@@ -298,7 +300,8 @@ func (p *parser) enum(n *node, v map[string]any) {
 		n.symbols[symbol] = true
 	}
 	if symbol, ok := v["default"].(string); ok {
-		if n.hasDefault = n.symbols[symbol]; !n.hasDefault {
+		n.hasDefault = n.symbols[symbol]
+		if !n.hasDefault {
 			p.flawed("enum %s: the default %q is not one of its symbols", n.name, symbol)
 		}
 	}
@@ -343,7 +346,8 @@ func (p *parser) record(n *node, v map[string]any, space string) {
 // order returns the sort order of a field in lower case, or "" if v is none.
 func order(v any) string {
 	s, _ := v.(string)
-	if s = strings.ToLower(s); s == "ascending" || s == "descending" || s == "ignore" {
+	s = strings.ToLower(s)
+	if s == "ascending" || s == "descending" || s == "ignore" {
 		return s
 	}
 	return ""
@@ -354,7 +358,8 @@ var javaDouble = regexp.MustCompile(`^\s*[+-]?(NaN|Infinity|((\d+\.?\d*|\.\d+)([
 
 // isValue reports whether v is a valid default of type n. As in Java, any string is valid for an enum or fixed.
 func (p *parser) isValue(v any, n *node) bool {
-	if p.steps++; p.steps > maxSteps {
+	p.steps++
+	if p.steps > maxSteps {
 		return false
 	}
 	if n.kind == "union" {

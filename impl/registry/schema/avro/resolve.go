@@ -44,7 +44,8 @@ var tooLarge = &mismatch{}
 
 // compare returns nil if r reads all values of w.
 func (c *resolution) compare(r, w *node) *mismatch {
-	if c.steps++; c.steps > maxSteps {
+	c.steps++
+	if c.steps > maxSteps {
 		return tooLarge
 	}
 	switch {
@@ -88,12 +89,14 @@ func matches(r, w *node) bool {
 // anyBranch returns nil if a branch of the union r reads w.
 func (c *resolution) anyBranch(r, w *node) (m *mismatch) {
 	if b := r.byLabel[w.label()]; b != nil {
-		if m = c.compare(b, w); m == nil {
+		m = c.compare(b, w)
+		if m == nil {
 			return nil
 		}
 	}
 	for _, b := range r.branches {
-		if c.steps += 1 + len(b.aliases); b.label() != w.label() && matches(b, w) && c.compare(b, w) == nil {
+		c.steps += 1 + len(b.aliases)
+		if b.label() != w.label() && matches(b, w) && c.compare(b, w) == nil {
 			return nil
 		}
 	}

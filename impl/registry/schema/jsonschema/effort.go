@@ -37,7 +37,8 @@ func newEffort(left int) *effort {
 
 // spend charges for work before it is done. It panics with exhausted.
 func (e *effort) spend(steps int) {
-	if e.left -= steps; e.left < 0 {
+	e.left -= steps
+	if e.left < 0 {
 		panic(exhausted{})
 	}
 }
@@ -74,7 +75,8 @@ func (e *effort) accepts(s *jsonschema.Schema, v any) bool {
 			l = listOf(s)
 			e.listed[s] = l
 		}
-		if e.spend(10); !l.texts[text] {
+		e.spend(10)
+		if !l.texts[text] {
 			return false
 		}
 		s = l.rest

@@ -54,7 +54,8 @@ func (g *guard) lock(call int32) {
 
 func (g *guard) acquire() {
 	g.turn <- struct{}{}
-	if g.keepUntil = (time.Time{}); g.rw.TryLock() {
+	g.keepUntil = (time.Time{})
+	if g.rw.TryLock() {
 		return
 	}
 	g.call.Store(inQuery)
@@ -110,7 +111,8 @@ func (g *guard) rest() {
 
 // endBatch frees the lock if only the batch has kept it.
 func (g *guard) endBatch() {
-	if g.inBatch = false; g.resting.CompareAndSwap(true, false) {
+	g.inBatch = false
+	if g.resting.CompareAndSwap(true, false) {
 		g.rest()
 	}
 }

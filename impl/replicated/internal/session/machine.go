@@ -88,7 +88,8 @@ func appendNumbers(b []byte, numbers ...uint64) []byte {
 func readNumbers(b []byte, numbers ...*uint64) (rest []byte, ok bool) {
 	for _, n := range numbers {
 		size := 0
-		if *n, size = binary.Uvarint(b); size <= 0 {
+		*n, size = binary.Uvarint(b)
+		if size <= 0 {
 			return nil, false
 		}
 		b = b[size:]

@@ -48,7 +48,8 @@ func (d *decisions) apply(host any, batches []byte) {
 			at.base = b.Base
 		}
 		at.epoch = b.Epoch
-		if d.ended = d.ended || b.Base > int64(len(h.Log)); d.ended || b.Base < int64(len(h.Log)) {
+		d.ended = d.ended || b.Base > int64(len(h.Log))
+		if d.ended || b.Base < int64(len(h.Log)) {
 			continue
 		}
 		h.Log = append(h.Log, slices.Repeat([]exchange.Record{{Epoch: b.Epoch, Applied: d.c.Now()}}, int(b.End-b.Base))...)
@@ -82,7 +83,8 @@ func (d *decisions) called(addr string, q kmsg.Request) (returned func(kmsg.Resp
 	x := &exchange.Exchange{Node: n.ID, Request: q, Call: d.c.Now(), From: int64(len(h.Log)), NodeFrom: before.base, Epoch: -1}
 	h.Exchanges = append(h.Exchanges, x)
 	return func(response kmsg.Response, err error) {
-		if x.NotSent = errors.Is(err, errNotSent); err != nil || d.ended {
+		x.NotSent = errors.Is(err, errNotSent)
+		if err != nil || d.ended {
 			return
 		}
 		x.Response, x.Return, x.To = response, d.c.Now(), int64(len(h.Log))

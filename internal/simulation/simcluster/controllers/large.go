@@ -44,7 +44,8 @@ func (k *Program) writeLarge(r simcluster.Random) {
 		if size := c.LargeSize(r, wire.MaxRequest-4<<10); size > 0 {
 			k.ask(largeConfigs(r, size)) // the nodes' states are compared
 		}
-		switch round++; round % 30 {
+		round++
+		switch round % 30 {
 		case 10:
 			wide := kmsg.CreateTopicsRequestTopic{Topic: "wide", NumPartitions: widePartitions, ReplicationFactor: 1}
 			k.ask(&kmsg.CreateTopicsRequest{TimeoutMillis: int32(c.Unit.Milliseconds()), Topics: []kmsg.CreateTopicsRequestTopic{wide}})

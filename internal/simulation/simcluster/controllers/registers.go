@@ -48,7 +48,8 @@ func (k *Program) write(client, register int) error {
 	value := strconv.Itoa(lowestValue + k.writes)
 	op := k.history.begin(client, registerName(register), linear.KeyValueOp{Kind: linear.Put, Value: value})
 	_, err := k.ask(setConfig(kmsg.ConfigResourceTypeClientMetrics, registerName(register), registerKey, value))
-	if k.history.end(op, err); err == nil {
+	k.history.end(op, err)
+	if err == nil {
 		k.c.Counts[simcluster.AcknowledgedWrites]++
 		k.c.Committed(k.responseTime, k.writeBound())
 	}

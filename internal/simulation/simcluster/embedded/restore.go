@@ -116,7 +116,8 @@ func (e *Program) recover(r simcluster.Random, sources []*source) *source {
 		case sources[0].damaged && errors.Is(err, replicated.ErrLoss):
 			sources = append(sources[1:], &source{files: sources[0].files, changes: sources[0].changes, damaged: true, acceptLoss: true})
 		case sources[0].damaged && (errors.Is(err, recovery.ErrNoRecords) || simcluster.CausedBy(err, simcluster.Is[*replicated.ShortSourceError])):
-			if sources = sources[1:]; len(sources) == 0 {
+			sources = sources[1:]
+			if len(sources) == 0 {
 				c.Era-- // nothing has run in it
 				c.EndTrial(simcluster.TrialNothingLeft)
 			}
