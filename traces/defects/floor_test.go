@@ -20,7 +20,7 @@ var floorDefects = []Defect{
 		{"impl/recovery/replica.go", "return core.LoseRecords(epoch, r.floor(), r.end.core(), r.knowsEnd)", "_ = epoch\n\treturn core.Position{}"},
 	}},
 	{Name: "sole-voter-stands", Edits: []Edit{
-		in("voters.go", "r.key()); r.hasFloor() {", "r.key()); r.hasFloor() && len(r.voters) > 1 {"),
+		in("voters.go", "r.key())\n\tif r.hasFloor() {", "r.key())\n\tif r.hasFloor() && len(r.voters) > 1 {"),
 		in("voters.go", "\tif r.hasFloor() {\n\t\treturn false", "\tif r.hasFloor() {\n\t\treturn r.self >= 0"),
 	}},
 	{Name: "floor-in-memory", Edits: []Edit{
