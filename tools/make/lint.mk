@@ -11,7 +11,7 @@ vet:
 staticcheck: bin/tools/staticcheck
 	@$(call in_modules,$(MODULES)) "$(CURDIR)/bin/tools/staticcheck" ./...
 	@bin/tools/staticcheck -tags interop,deploy,released ./interop ./packaging ./internal/kafkatest ./impl/replicated
-	@cd impl/registry && $(CURDIR)/bin/tools/staticcheck -tags interop ./interop
+	@cd impl/registry && "$(CURDIR)/bin/tools/staticcheck" -tags interop ./interop
 
 # The registry is scanned through its cloud command, which imports all of it.
 govulncheck: bin/tools/govulncheck
@@ -20,7 +20,7 @@ govulncheck: bin/tools/govulncheck
 # Types are checked from source, because compiling all imports takes minutes for each system.
 systems: bin/tools/vet ## Run go vet for the other supported operating systems
 	GOOS=darwin GOARCH=arm64 bin/tools/vet ./...
-	cd impl/registry && GOOS=darwin GOARCH=arm64 $(CURDIR)/bin/tools/vet ./...
+	cd impl/registry && GOOS=darwin GOARCH=arm64 "$(CURDIR)/bin/tools/vet" ./...
 	@for s in freebsd openbsd netbsd; do echo $$s; GOOS=$$s GOARCH=amd64 bin/tools/vet ./cmd/... ./impl/kraftd ./impl/lock ./impl/node/... || exit 1; done
 	GOOS=windows GOARCH=amd64 bin/tools/vet ./cmd/quorate
 

@@ -24,7 +24,7 @@ test-release: ## Run the tests that the release level adds to those, for hours (
 	@$(call added_by,release,go test -count=1 -v -timeout 4h -p=1)
 
 wrappers: ## Test the modules that wrap cloud stores and the peers of benchmarks
-	@$(call in_modules,$(WRAPPERS)) $(TEST) $(TESTFLAGS) ./...
+	@$(call in_modules,$(WRAPPERS)) env $(TEST) $(TESTFLAGS) ./...
 
 # Slow tests honour -short; check-deep runs them too. .ci/run replaces RACE, to compile the tests in advance.
 RACE = $(TEST) -race -short $(TESTFLAGS)

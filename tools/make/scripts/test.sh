@@ -10,7 +10,7 @@ mkdir -p out
 go list -e -export ./... github.com/stretchr/testify/require >/dev/null
 
 # with_tla compiles the tracing hooks of etcd's raft.
-sh "$(dirname "$0")/in-modules.sh" "$others" "$@" -tags with_tla ./... >out/test-others 2>&1 &
+sh "$(dirname "$0")/in-modules.sh" "$others" env "$@" -tags with_tla ./... >out/test-others 2>&1 &
 status=0
 env "$@" ./... || status=1
 wait $! || status=1
