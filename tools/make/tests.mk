@@ -13,8 +13,9 @@ TESTLIMIT = $(or $(USERLIMIT),$(call least,3072,$(MEMORY) / 2 / $(JOBS))MiB)
 TEST = GOMEMLIMIT=$(TESTLIMIT) GOGC=$(TESTGOGC) go test -toolexec 'env GOGC=$(GOGC)' -vet=off -timeout=20m -p=$(JOBS)
 
 # added_by runs the tests that a level adds or extends, with a command: in PACKAGES, or else in all modules.
+# echo lets the shell expand PACKAGES before it becomes one argument.
 added_by = go build -o bin/tools/ $(PLAN) && $(call in_modules,$(if $(PACKAGES),./,$(TESTED))) \
-	$(call script,test-level) "$(CURDIR)/bin/tools/plan" $(1) '$(or $(PACKAGES),./...)' $(2) -tags with_tla $(TESTFLAGS)
+	$(call script,test-level) "$(CURDIR)/bin/tools/plan" $(1) "$$(echo $(or $(PACKAGES),./...))" $(2) -tags with_tla $(TESTFLAGS)
 
 # .ci/run has the steps printed and covered for the tests that are skipped here.
 test-merge: ## Run the tests that the merge level adds to make test (PACKAGES=./impl/... selects some)
