@@ -51,7 +51,7 @@ walk: ## Run the replica's model-based tests on larger models than make test
 
 FUZZTIME ?= 60s
 fuzz: ## Run every fuzz target for FUZZTIME, continuing after failures
-	@$(call in_modules,$(MODULES)) $(call script,fuzz) $(FUZZTIME)
+	@$(call in_modules,$(MODULES)) $(call script,fuzz) "$(CURDIR)" $(FUZZTIME)
 
 # Results are kept in out/edits, and a second run resumes from them.
 edits: ## Mutation-test the specification and the core (EDITFLAGS='-module election')
