@@ -22,6 +22,9 @@
 // Traces have no clocks. Actions are local, so one order in which each message is sent before it is received
 // represents all such orders. A message that is never received counts as lost.
 //
+// The package does not depend on the recorded implementation. Harmless differences from the specification are
+// tolerated and counted. Differences in internal/step/conform.go justifies each.
+//
 // # Traces that need a search
 //
 // Other programs, Kafka's logs and earlier releases give only events, with a [Run] that describes the nodes. Fields and
@@ -33,12 +36,6 @@
 //	                  a rejection is a proof. If a trace begins late, or what remains violates a
 //	                  property, the global engine tries them instead.
 //
-// The package does not depend on the recorded implementation.
-//
-// Traces with missing events need a search:
-//
-//   - After a search for hidden steps, properties are checked along one of the remaining behaviours.
-//   - An untraced node is checked last and alone.
-//   - Harmless differences from the specification are tolerated and counted. Differences in internal/step/conform.go
-//     justifies each.
+// After a search for hidden steps, properties are checked along one of the remaining behaviours. An untraced node is
+// checked last and alone.
 package traces
