@@ -35,9 +35,7 @@ check: first-checker ## Check models, bugs, and fresh and stored runs, and smoke
 	$(call brief,time without service after faults,TESTLEVEL=quick go test -vet=off -count=1 -run '^TestTable' ./internal/simulation/outages)
 	$(call brief,recorded runs,bin/quorate trace check -hidden 0 traces/recorded)
 	$(call brief,recorded histories,bin/quorate history check traces/recorded)
-	@cat out/guarantees.txt
-	@echo "check: all pass. Goals that the code reaches:$$(sort -r out/goals.txt | tr '\n' , | sed 's/,$$//')."
-	@echo 'check: not covered: larger models (make check-deep), the proof (make prove), more runs (make simulate trace), and docs/architecture.md, "What is not here".'
+	@awk -f $(SCRIPTS)/last-screen.awk out/goals.txt out/guarantees.txt
 
 # The specification is built first, so that its first verdict shows while the rest compiles.
 first-checker:

@@ -13,16 +13,15 @@ import (
 	"github.com/quorate/quorate/checker/report"
 	"github.com/quorate/quorate/internal/proof/kraftproof"
 	"github.com/quorate/quorate/spec/composed"
-	"github.com/quorate/quorate/spec/kraft"
 )
 
 // guarantee describes in words what some properties promise. theorems names those that prove it for any size, if any do.
 type guarantee struct{ words, properties, theorems string }
 
-// screenSubject is a concern with its main guarantees, for the last screen of quorate check.
+// screenSubject is a concern with its main guarantees, for the report of quorate check.
 type screenSubject struct {
 	concern, title string
-	// abstract is set if its own models have an abstract log. The long walks of composed then sample it.
+	// abstract is set if its own models have an abstract log.
 	abstract   bool
 	guarantees []guarantee
 }
@@ -90,7 +89,7 @@ without * for any size. No model has all the largest bounds.
 		"its epoch and vote. A new disk is safe only with dynamic voters, and an old copy of a disk never is."
 )
 
-// screenWidth is the length at which the lines of the screen are folded.
+// screenWidth is the length at which the lines of the report are folded.
 const screenWidth = 104
 
 // writeGuarantees writes what a passing suite has shown. It fails if the runs or the proof do not support a sentence.
@@ -108,15 +107,16 @@ func writeGuarantees(w io.Writer, g *gate.Gate) error {
 	fmt.Fprintln(&b)
 	paragraph("All five subjects together: %s. Larger models are only sampled.", together(g))
 	paragraph("Quorate with Kafka 4's settings (dynamic voters, Pre-Vote): %s.", holding(g, kafka4Models()).size())
-	paragraph("Progress once faults stop: %d live models hold. gonum confirms %d verdicts of the small ones.", g.Lives, g.Confirmed)
+	paragraph("Long random walks: %s through election and commit, of which about half have snapshots and half voter changes; "+
+		"%s more with bootstrap and cluster ids.", walks(g, replication().Name), walks(g, "composed"))
+	paragraph("Progress once faults stop: %d live models hold. Those of KRaft assume one sole candidate, which can win. "+
+		"gonum confirms %d verdicts of the small ones.", g.Lives, g.Confirmed)
 	paragraph("%s sampled steps refine the proof's abstract model.", gate.Count(g.Refined))
-	fmt.Fprintln(&b)
-	var broken []string
-	for _, claim := range KafkaBreaks {
-		broken = append(broken, claim.Words)
-	}
-	paragraph("Kafka %v BREAKS: %s. See quorate kafka check %[1]v, and docs/findings.md.", kraft.LatestRelease, strings.Join(broken, ", "))
 	paragraph("%s", assumedOfDisks)
+	fmt.Fprintln(&b)
+	if err := writeOverview(&b, g); err != nil {
+		return err
+	}
 	_, err := io.WriteString(w, b.String())
 	return err
 }
@@ -138,32 +138,36 @@ func (s *screenSubject) write(w io.Writer, g *gate.Gate) error {
 			enumerated++
 		}
 	}
-	walked, log := g.Walked[replication().Name], ""
+	log := ""
 	if s.abstract {
-		walked, log = g.Walked["composed"], " (abstract log)"
+		log = " (abstract log)"
 	}
-	var walks uint64
-	if walked != nil {
-		walks = walked.Behaviours
-	}
-	fmt.Fprintf(w, "%s: %s proved, %s enumerated, %s walks sampled\n",
-		s.title, report.Plural(len(s.theorems()), "theorem"), report.Plural(enumerated, "guarantee"), gate.Count(walks))
+	fmt.Fprintf(w, "%s: %s proved, %s enumerated\n",
+		s.title, report.Plural(len(s.theorems()), "theorem"), report.Plural(enumerated, "guarantee"))
 	fmt.Fprintf(w, "  %s\n", strings.Join(report.Fold(strings.Join(sentences, " "), screenWidth-2), "\n  "))
 	fmt.Fprintf(w, "  [%s%s; up to %s]\n", runs.size(), log, runs.bounds())
 	return nil
 }
 
-// theorems returns the proof's theorems about a subject. Voter changes are none of its five, and have those that they cite.
-func (s *screenSubject) theorems() (names []string) {
+// ofVoterChanges is the theorem about voter changes. They are none of the proof's five subjects, so it lists that under election.
+const ofVoterChanges = "OneChange"
+
+// theorems returns the proof's theorems about a subject.
+func (s *screenSubject) theorems() []string {
 	for _, proved := range kraftproof.Subjects() {
 		if proved.Name == s.concern {
-			return proved.Theorems
+			return slices.DeleteFunc(proved.Theorems, func(name string) bool { return name == ofVoterChanges })
 		}
 	}
-	for _, x := range s.guarantees {
-		names = append(names, strings.Fields(x.theorems)...)
+	return []string{ofVoterChanges}
+}
+
+// walks returns the number of a module's long walks.
+func walks(g *gate.Gate, name string) string {
+	if walked := g.Walked[name]; walked != nil {
+		return gate.Count(walked.Behaviours)
 	}
-	return names
+	return "none"
 }
 
 // sentence returns the words of a guarantee, if the runs have tested its properties and the proof has its theorems.
@@ -261,12 +265,15 @@ func (list runs) checked(property string) bool {
 	return slices.ContainsFunc(list, func(r run) bool { return slices.ContainsFunc(r.result.Properties, isTested) })
 }
 
-func (list runs) size() string {
-	var states uint64
+func (list runs) states() (states uint64) {
 	for _, r := range list {
 		states += r.result.Distinct
 	}
-	return gate.Count(states) + " states in " + report.Plural(len(list), "model")
+	return states
+}
+
+func (list runs) size() string {
+	return gate.Count(list.states()) + " states in " + report.Plural(len(list), "model")
 }
 
 // bounds lists the largest value of each main constant.

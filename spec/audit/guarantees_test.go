@@ -2,6 +2,9 @@ package audit
 
 import (
 	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -12,10 +15,8 @@ import (
 	"github.com/quorate/quorate/checker/gate"
 	"github.com/quorate/quorate/checker/report"
 	"github.com/quorate/quorate/checker/simulate"
+	"github.com/quorate/quorate/internal/proof/kraftproof"
 )
-
-// screenLines is the most lines that the last screen may have.
-const screenLines = 40
 
 // passedGate returns a gate in which every default model holds with its pinned count, but tests all but one property.
 func passedGate(untested string) *gate.Gate {
@@ -39,15 +40,55 @@ func passedGate(untested string) *gate.Gate {
 	return g
 }
 
+// lastScreen returns the end of make check, with the given counts of goals.
+func lastScreen(t *testing.T, goals string) (string, error) {
+	script, err := filepath.Abs("../../tools/make/scripts/last-screen.awk")
+	require.NoError(t, err)
+	var full strings.Builder
+	require.NoError(t, writeGuarantees(&full, passedGate("")))
+	awk := exec.CommandContext(t.Context(), "awk", "-f", script, "goals", "out-guarantees.txt")
+	awk.Dir = t.TempDir()
+	require.NoError(t, os.WriteFile(filepath.Join(awk.Dir, "goals"), []byte(goals), 0o644))
+	require.NoError(t, os.WriteFile(filepath.Join(awk.Dir, "out-guarantees.txt"), []byte(full.String()), 0o644))
+	screen, err := awk.CombinedOutput()
+	return string(screen), err
+}
+
 func TestLastScreen(t *testing.T) {
+	const ofCore = " election 13/13, commit 11/12, snapshot 10/12\n"
+	screen, err := lastScreen(t, ofCore+" bootstrap 23/24, cluster id 25/26\n")
+	require.NoError(t, err, screen)
+	t.Log(screen)
+	assert.LessOrEqual(t, strings.Count(screen, "\n"), 24)
+	assert.NotRegexp(t, `.{101}`, screen)
+	assert.Regexp(t, `(?m)^commit .* [1-9][\d,]+ +11 of 12$`, screen)
+	assert.Regexp(t, `(?m)^cluster id .* [1-9][\d,]+ +25 of 26$`, screen)
+
+	screen, err = lastScreen(t, ofCore)
+	assert.Error(t, err)
+	assert.Contains(t, screen, "unknown")
+}
+
+func TestReportCountsEachTheoremOnce(t *testing.T) {
+	var counted, proved []string
+	for _, s := range subjects {
+		counted = append(counted, s.theorems()...)
+	}
+	for _, s := range kraftproof.Subjects() {
+		proved = append(proved, s.Theorems...)
+	}
+	assert.ElementsMatch(t, proved, counted)
+}
+
+func TestFullReport(t *testing.T) {
 	var screen strings.Builder
 	require.NoError(t, writeGuarantees(&screen, passedGate("")))
-	assert.LessOrEqual(t, strings.Count(screen.String(), "\n"), screenLines, screen.String())
 	text := strings.Join(strings.Fields(screen.String()), " ")
 	for _, s := range subjects {
 		_, rest, _ := strings.Cut(text, s.title)
-		assert.Regexp(t, `^: [1-9]\d* theorems? proved, [1-9]\d* guarantees enumerated, [1-9][\d,]* walks sampled`, rest, s.title)
+		assert.Regexp(t, `^: [1-9]\d* theorems? proved, [1-9]\d* guarantees enumerated`, rest, s.title)
 	}
+	assert.Regexp(t, `Long random walks: [1-9][\d,]* through .*; [1-9][\d,]* more`, text)
 	assert.Contains(t, text, "3 voters, no crash, no client's record")
 	assert.Contains(t, text, "2 voters, 1 crash, 1 client's record")
 	assert.Contains(t, text, "Each has 1 observer, 2 epochs, 1 snapshot, no voter change, no Pre-Vote")

@@ -1,0 +1,60 @@
+package audit
+
+import (
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/quorate/quorate/checker/gate"
+	"github.com/quorate/quorate/checker/report"
+	"github.com/quorate/quorate/spec/kraft"
+)
+
+// overviewRows has the main guarantee of each subject, in words that need no more than the README.
+var overviewRows = []struct {
+	concern, name string
+	guarantee
+}{
+	{"election", "election", guarantee{"an epoch has at most one leader", "ElectionSafety", "ElectionSafety"}},
+	{"commit", "commit", guarantee{"every later leader has each committed record", "CommittedStable", "CommittedStable"}},
+	{"bootstrap", "bootstrap", guarantee{
+		"the first metadata takes effect whole, and at most once", "OneBootstrap AllOrNothing", "OneBootstrap AllOrNothing",
+	}},
+	{"snapshot", "snapshot", guarantee{"a snapshot holds only committed records", "SnapshotCommitted", "SnapshotSafety"}},
+	{"cluster-id", "cluster id", guarantee{"a node that discovers the id takes only a committed one", "CommittedOnly", "CommittedOnly"}},
+}
+
+const (
+	// overviewRow leaves room for the column that make check adds (tools/make/scripts/last-screen.awk).
+	overviewRow   = "%-12s%-57s%14s\n"
+	overviewWidth = 100
+	overviewNotes = `
+States: the checker tried every order of events in small clusters. A separate command, make prove,
+proves these five guarantees for clusters of any size.
+
+The guarantees assume that a disk keeps what was flushed, or that its node notices the loss. So no
+voter may return with an old copy of its disk. That a leader gets elected is not proved: it was
+checked in small clusters, either with a sole candidate that can win or in one order of events.
+
+`
+)
+
+// writeOverview writes the end of the report, which make check shows as its last screen.
+func writeOverview(w io.Writer, g *gate.Gate) error {
+	fmt.Fprintf(w, overviewRow, "subject", "main guarantee", "states")
+	for _, row := range overviewRows {
+		runs := holding(g, modelsOf(row.concern))
+		if _, err := row.sentence(runs); err != nil {
+			return fmt.Errorf("%s: %w: correct spec/audit/overview.go", row.concern, err)
+		}
+		fmt.Fprintf(w, overviewRow, row.name, row.words, gate.Count(runs.states()))
+	}
+	var broken []string
+	for _, claim := range KafkaBreaks {
+		broken = append(broken, claim.Words)
+	}
+	kafka := fmt.Sprintf("All this holds for Quorate's rules. Kafka %v BREAKS: %s. See docs/findings.md, or run quorate kafka check %[1]v.",
+		kraft.LatestRelease, strings.Join(broken, ", "))
+	_, err := fmt.Fprintln(w, overviewNotes+strings.Join(report.Fold(kafka, overviewWidth), "\n"))
+	return err
+}
