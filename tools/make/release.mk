@@ -48,6 +48,7 @@ deep-nodes:: ; CGO_ENABLED=1 TESTLEVEL=merge $(MAKE) race TESTFLAGS='-short=fals
 deep-nodes:: ; $(MAKE) soak
 deep-nodes:: ; $(MAKE) chaos CHAOS=$(DEEPCHAOS)
 deep-nodes:: ; $(MAKE) upgrade
+deep-nodes:: ; $(MAKE) upgrade RELEASED=b2690de0 UPGRADE=out/upgrade-0.7
 deep-nodes:: ; $(MAKE) upgrade RELEASED=f2d244ae UPGRADE=out/upgrade-0.6
 deep-nodes:: ; $(MAKE) upgrade RELEASED=521bfe27 UPGRADE=out/upgrade-0.5
 deep-nodes:: ; $(MAKE) upgrade RELEASED=9e644c3d UPGRADE=out/upgrade-0.4
