@@ -72,11 +72,11 @@ var subjects = []screenSubject{
 // KafkaBreaks lists what the last screen says that [kraft.LatestRelease] breaks. quorate kafka check reports each
 // Property as violated or false, also if it explores only Model.
 var KafkaBreaks = []struct{ Words, Property, Model string }{
-	{"one leader per epoch", "ElectionSafety", "one-voter"},
-	{"keeping committed records (both after voter changes)", "CommittedStable", "one-voter"},
-	{"the same records on all replicas (with static voters too)", "StateMachineSafety", "slow-snapshot"},
-	{"finishing a bootstrap", "ActiveHasVersion", "bootstrap-format"},
-	{"one voter change at a time", "OneChange", "one-voter"},
+	{"leave its first metadata unfinished", "ActiveHasVersion", "bootstrap-format"},
+	{"commit different records on two nodes", "StateMachineSafety", "slow-snapshot"},
+	{"and, if its voters change, overlap two changes", "OneChange", "one-voter"},
+	{"elect two leaders in an epoch", "ElectionSafety", "one-voter"},
+	{"and lose committed records", "CommittedStable", "one-voter"},
 }
 
 const (

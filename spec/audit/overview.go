@@ -32,9 +32,10 @@ const (
 States: the checker tried every order of events in small clusters. A separate command, make prove,
 proves these five guarantees for clusters of any size.
 
-The guarantees assume that a disk keeps what was flushed, or that its node notices the loss. So no
-voter may return with an old copy of its disk. That a leader gets elected is not proved: it was
-checked in small clusters, either with a sole candidate that can win or in one order of events.
+The guarantees assume that a disk keeps what was flushed, or that its node notices the loss. No
+voter may return with an old copy of its disk, and one with an empty disk must be added anew.
+That a leader is always elected is not proved. It was checked in small clusters: in every order of
+events if only one node stands and it can win, and otherwise in one fixed order.
 
 `
 )
@@ -53,7 +54,7 @@ func writeOverview(w io.Writer, g *gate.Gate) error {
 	for _, claim := range KafkaBreaks {
 		broken = append(broken, claim.Words)
 	}
-	kafka := fmt.Sprintf("All this holds for Quorate's rules. Kafka %v BREAKS: %s. See docs/findings.md, or run quorate kafka check %[1]v.",
+	kafka := fmt.Sprintf("Kafka %v differs from Quorate's rules. It can %s. See docs/findings.md, or run: bin/quorate kafka check %[1]v",
 		kraft.LatestRelease, strings.Join(broken, ", "))
 	_, err := fmt.Fprintln(w, overviewNotes+strings.Join(report.Fold(kafka, overviewWidth), "\n"))
 	return err
