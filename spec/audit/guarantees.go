@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/checker/report"
 	"github.com/quorate/quorate/internal/proof/kraftproof"
 	"github.com/quorate/quorate/spec/composed"
+	"github.com/quorate/quorate/spec/kraft"
 )
 
 // guarantee describes in words what some properties promise. theorems names those that prove it for any size, if any do.
@@ -74,10 +75,13 @@ var subjects = []screenSubject{
 var KafkaBreaks = []struct{ Words, Property, Model string }{
 	{"leave its first metadata unfinished", "ActiveHasVersion", "bootstrap-format"},
 	{"commit different records on two nodes", "StateMachineSafety", "slow-snapshot"},
-	{"and, if its voters change, overlap two changes", "OneChange", "one-voter"},
+	{"begin two changes at once", "OneChange", "one-voter"},
 	{"elect two leaders in an epoch", "ElectionSafety", "one-voter"},
-	{"and lose committed records", "CommittedStable", "one-voter"},
+	{"lose committed records", "CommittedStable", "one-voter"},
 }
+
+// withStaticVoters is the number of entries at the start of KafkaBreaks that need no voter change.
+const withStaticVoters = 2
 
 const (
 	screenHeading = `
@@ -113,6 +117,7 @@ func writeGuarantees(w io.Writer, g *gate.Gate) error {
 		"gonum confirms %d verdicts of the small ones.", g.Lives, g.Confirmed)
 	paragraph("%s sampled steps refine the proof's abstract model.", gate.Count(g.Refined))
 	paragraph("%s", assumedOfDisks)
+	paragraph("quorate kafka check %v checks the same guarantees with Kafka's rules.", kraft.LatestRelease)
 	fmt.Fprintln(&b)
 	if err := writeOverview(&b, g); err != nil {
 		return err

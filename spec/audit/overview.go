@@ -21,7 +21,7 @@ var overviewRows = []struct {
 		"the first metadata takes effect whole, and at most once", "OneBootstrap AllOrNothing", "OneBootstrap AllOrNothing",
 	}},
 	{"snapshot", "snapshot", guarantee{"a snapshot holds only committed records", "SnapshotCommitted", "SnapshotSafety"}},
-	{"cluster-id", "cluster id", guarantee{"a node that discovers the id takes only a committed one", "CommittedOnly", "CommittedOnly"}},
+	{"cluster-id", "cluster id", guarantee{"a new node adopts only a committed cluster id", "CommittedOnly", "CommittedOnly"}},
 }
 
 const (
@@ -33,9 +33,9 @@ States: the checker tried every order of events in small clusters. A separate co
 proves these five guarantees for clusters of any size.
 
 The guarantees assume that a disk keeps what was flushed, or that its node notices the loss. No
-voter may return with an old copy of its disk, and one with an empty disk must be added anew.
+voter may return with an old copy of its disk, and one with a new disk must join as a new voter.
 That a leader is always elected is not proved. It was checked in small clusters: in every order of
-events if only one node stands and it can win, and otherwise in one fixed order.
+events with a single candidate that can win, and otherwise in one fixed order.
 
 `
 )
@@ -50,12 +50,12 @@ func writeOverview(w io.Writer, g *gate.Gate) error {
 		}
 		fmt.Fprintf(w, overviewRow, row.name, row.words, gate.Count(runs.states()))
 	}
-	var broken []string
+	var words []string
 	for _, claim := range KafkaBreaks {
-		broken = append(broken, claim.Words)
+		words = append(words, claim.Words)
 	}
-	kafka := fmt.Sprintf("Kafka %v differs from Quorate's rules. It can %s. See docs/findings.md, or run: bin/quorate kafka check %[1]v",
-		kraft.LatestRelease, strings.Join(broken, ", "))
+	kafka := fmt.Sprintf("Kafka %v breaks some guarantees. It can %s. If its voters change, it can also %s. See docs/findings.md.",
+		kraft.LatestRelease, strings.Join(words[:withStaticVoters], ", or "), strings.Join(words[withStaticVoters:], ", or "))
 	_, err := fmt.Fprintln(w, overviewNotes+strings.Join(report.Fold(kafka, overviewWidth), "\n"))
 	return err
 }
