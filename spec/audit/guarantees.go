@@ -85,8 +85,8 @@ const withStaticVoters = 2
 
 const (
 	screenHeading = `
-With Quorate's rules, these hold in every model that keeps the assumptions. make prove proves those
-without * for any size. No model has all the largest bounds.
+With Quorate's rules, each guarantee below holds in every model that meets the assumptions. make prove
+proves those without a * for any size. The largest bounds in brackets come from different models.
 
 `
 	assumedOfDisks = "Disks: a crash loses only what was not flushed. A replica may also lose records and snapshots if it notices, and keeps " +

@@ -30,12 +30,12 @@ const (
 	overviewWidth = 100
 	overviewNotes = `
 States: the checker tried every order of events in small clusters. A separate command, make prove,
-proves these five guarantees for clusters of any size.
+proves these five guarantees for any size, on a simplified form of the specification.
 
 The guarantees assume that a disk keeps what was flushed, or that its node notices the loss. No
 voter may return with an old copy of its disk, and one with a new disk must join as a new voter.
-That a leader is always elected is not proved. It was checked in small clusters: in every order of
-events with a single candidate that can win, and otherwise in one fixed order.
+Once faults stop and some node can win, a leader is elected. That is not proved, but was checked in
+small clusters: in every order of events with one sole candidate, and otherwise in one fixed order.
 
 `
 )

@@ -17,7 +17,7 @@ FILENAME == ARGV[1] {
 in_table && $0 == "" {
 	in_table = 0
 	print "\nSituations: the specification names cases worth testing, such as logs that have diverged. The"
-	print "column counts those that the real code reached in this run's simulations. A pass may miss a few."
+	print "column counts those that two tests led the real code into. Only known exceptions may be missing."
 	next
 }
 
