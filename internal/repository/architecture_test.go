@@ -97,6 +97,7 @@ var table = []row{
 	{"internal/doctor/logline", []string{"internal/shared/bundle", "traces/event/..."}, "it reads lines, and draws no conclusions"},
 	{"internal/doctor/timeline", []string{"internal/doctor/logline", "internal/shared/bundle", "internal/doctor/diagnosis", "impl/leaderless"}, "it needs no specification; a test reads kraftd's own texts"},
 	{"internal/repository", nil, "its tests only read the other packages"},
+	{".", nil, "it only points to the other packages"},
 	{"internal/proof/logic", nil, "formulas and solvers, which know no protocol"},
 	{"docs/proofs", nil, "it only holds the files of the proof"},
 	{"internal/proof/composedproof", []string{"internal/proof/...", "spec/composed", "spec/kraft", "spec/bootstrap", "spec/clusterid", "checker/..."}, "same as kraftproof"},
