@@ -49,12 +49,8 @@ func (c *Controller) unsupported(feature string, to int16) string {
 // becameBroker reports whether a registered controller is no voter, and has since registered as a broker. Before
 // metadata.version 4.4-IV2, no record can remove its first registration. The caller holds c.mu.
 func (c *Controller) becameBroker(id int32, voters []node.Voter) bool {
-	broker := c.image.Brokers[id]
 	votes := slices.ContainsFunc(voters, func(v node.Voter) bool { return int32(v.ID) == id })
-	if broker == nil || votes {
-		return false
-	}
-	return c.log.ControllerOffsets[id] <= broker.BrokerEpoch // the epoch is the offset of the broker's registration
+	return !votes && c.image.Brokers[id] != nil && !c.log.IsLaterController(c.image, id)
 }
 
 // unreadable says why this release cannot follow a log at a level of a feature, or returns "".
@@ -84,10 +80,13 @@ func (c *Controller) explainLegacyVersion(refused *refusal) *refusal {
 	if available || c.version().StoresClusterID() {
 		return refused
 	}
+	remedy := fmt.Sprintf("ask for level %d to see which node lacks it", private)
+	if c.cfg.StableFeatures {
+		remedy = fmt.Sprintf("set unstable.feature.versions.enable=true and ask for level %d", private)
+	}
 	return &refusal{refused.code, fmt.Sprintf("Invalid update version %d for feature %s. "+
-		"This kraftd is too old for Kafka's %s: upgrade kraftd first. "+
-		"If you mean %s, set unstable.feature.versions.enable=true and ask for level %d.",
-		asked, metadata.VersionFeature, asked, private, private)}
+		"This kraftd is too old for Kafka's %s: upgrade kraftd first. If you mean %s, %s.",
+		asked, metadata.VersionFeature, asked, private, remedy)}
 }
 
 // unregisteredVoter names another voter whose levels are unknown because it has never registered, or returns "".

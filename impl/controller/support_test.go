@@ -29,6 +29,12 @@ func TestUpgradeWithFormerController(t *testing.T) {
 		"controller broker-4.3 retire":                      blocks,
 		"controller broker-4.3 retire broker-4.4 unfence":   "",
 		"broker-4.4 unfence fence controller snapshot":      blocks,
+
+		"broker-4.4 unfence controller snapshot":                                blocks,
+		"broker-4.4 controller snapshot unfence snapshot":                       blocks,
+		"controller broker-4.4 unfence controller snapshot snapshot":            blocks,
+		"broker-4.4 controller snapshot unregister broker-4.4 unfence":          "",
+		"broker-4.4 controller snapshot unregister broker-4.4 unfence snapshot": "",
 	} {
 		t.Run(steps, func(t *testing.T) {
 			k := newCluster(t)
@@ -50,6 +56,9 @@ func TestUpgradeWithFormerController(t *testing.T) {
 					require.True(t, k.send(kmsg.BrokerHeartbeatRequest{BrokerID: 3, WantFence: true}).IsFenced)
 				case "retire":
 					r := k.c.Handle(t.Context(), &kmsg.UnregisterBrokerRequest{BrokerID: 3})
+					require.Zero(t, r.(*kmsg.UnregisterBrokerResponse).ErrorCode)
+				case "unregister":
+					r := k.c.Handle(k.Context(), &kmsg.UnregisterBrokerRequest{BrokerID: 3})
 					require.Zero(t, r.(*kmsg.UnregisterBrokerResponse).ErrorCode)
 				case "vote":
 					k.c.cfg.Nodes = []node.Voter{{ID: 3}}
@@ -98,5 +107,8 @@ func TestLevelsOfNewerKafka(t *testing.T) {
 		require.Contains(t, message, "kraftd is too old")
 		require.NotContains(t, message, "Broker 4")
 		require.NotContains(t, message, "update version 10034")
+		if !x.stable {
+			require.NotContains(t, message, "unstable.feature.versions.enable", "it is set already")
+		}
 	}
 }

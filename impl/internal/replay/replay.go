@@ -20,9 +20,12 @@ type State struct {
 	Cluster string
 	// Transaction holds the records of the open transaction, starting with its first.
 	Transaction [][]byte
-	// ControllerOffsets holds the offset of each controller's latest registration. A snapshot does not store them.
-	ControllerOffsets map[int32]int64
 
+	// controllerOffsets holds the offset of each controller's latest registration. After a snapshot is loaded, the
+	// offsets are only right in comparison with that of the broker with the same id.
+	controllerOffsets map[int32]int64
+
+	loading bool // the records come from a snapshot
 	decoder records.Decoder
 	newer   bool // a record had unknown fields, which a snapshot would lose
 }
@@ -91,10 +94,7 @@ func (s *State) Record(m *image.Image, b []byte, offset int64) error {
 		return err
 	}
 	if c, ok := r.(*records.RegisterControllerRecord); ok {
-		if s.ControllerOffsets == nil {
-			s.ControllerOffsets = map[int32]int64{}
-		}
-		s.ControllerOffsets[c.ControllerID] = offset
+		s.noteController(m, c.ControllerID, offset)
 	}
 	if v := m.Version(); !v.Known() && v > metadata.MaxVersion {
 		return fmt.Errorf("the log has %s %s, and this release supports up to %s: run a newer release", metadata.VersionFeature, v, metadata.LatestTesting)

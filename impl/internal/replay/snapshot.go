@@ -3,6 +3,7 @@ package replay
 import (
 	"errors"
 	"fmt"
+	"iter"
 
 	"github.com/quorate/quorate/impl/image"
 	"github.com/quorate/quorate/impl/node"
@@ -18,13 +19,14 @@ func (s *State) Snapshot(m *image.Image) (func(node.SnapshotWriter) error, error
 		return nil, node.ErrNoSnapshot
 	}
 	m, cluster := m.Copy(), s.Cluster
-	return func(w node.SnapshotWriter) error { return write(w, m, cluster) }, nil
+	all := s.snapshotRecords(m)
+	return func(w node.SnapshotWriter) error { return write(w, m, all, cluster) }, nil
 }
 
 // written is the number of records that are encoded for each write.
 const written = 1000
 
-func write(w node.SnapshotWriter, m *image.Image, cluster string) error {
+func write(w node.SnapshotWriter, m *image.Image, all iter.Seq[records.Record], cluster string) error {
 	part := make([][]byte, 0, written)
 	add := func(b []byte) (err error) {
 		part = append(part, b)
@@ -35,7 +37,7 @@ func write(w node.SnapshotWriter, m *image.Image, cluster string) error {
 		return err
 	}
 	encoder := image.Encoder{Version: m.Version()}
-	for r := range m.All() {
+	for r := range all {
 		if _, feature := r.(*records.FeatureLevelRecord); !feature && cluster != "" {
 			if err := add(m.Version().AppendClusterID(nil, cluster)); err != nil {
 				return err
@@ -59,7 +61,7 @@ func write(w node.SnapshotWriter, m *image.Image, cluster string) error {
 
 // Load returns the metadata in a snapshot.
 func Load(r node.SnapshotReader) (*image.Image, State, error) {
-	m, s, n := image.New(), State{}, 0
+	m, s, n := image.New(), State{loading: true}, 0
 	err := r.Records(func(b []byte) error {
 		if err := s.Record(m, b, r.ID().End-1); err != nil {
 			return fmt.Errorf("record %d: %w", n, err)
@@ -73,6 +75,6 @@ func Load(r node.SnapshotReader) (*image.Image, State, error) {
 	if err == nil && r.ID().End > 0 { // bootstrap records may leave the id to the first leader
 		err = s.checkLegacyVersion(m)
 	}
-	s.ControllerOffsets = nil // all records were applied at the same offset
+	s.loading = false
 	return m, s, err
 }
