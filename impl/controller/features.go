@@ -34,11 +34,15 @@ func (c *Controller) Supported() []wire.Feature {
 	return all
 }
 
+// revision is the highest level of [metadata.ClusterIDSupport] in a registration. No node acts on it. From level 2, tools
+// that read the log know that a former controller which is now a broker does not make this node refuse an upgrade.
+const revision = 2
+
 // Registered returns the features that this node lists in its registration.
 func (c *Controller) Registered() []wire.Feature {
 	all := Readable()
 	all[0].Max = max(all[0].Max, int16(c.version()))
-	return append(all, wire.Feature{Name: metadata.ClusterIDSupport, Max: 1})
+	return append(all, wire.Feature{Name: metadata.ClusterIDSupport, Max: revision})
 }
 
 // Readable returns Kafka's levels at which a controller can follow a log, whatever its configuration. metadata.version

@@ -190,5 +190,8 @@ func (c *checker) checkKills(n *node) {
 	}
 	if len(kills) >= most && !n.answers && c.sinceEnd(kills[len(kills)-1].At) < within/3 {
 		c.failsBecause(diagnosis.NodeDown, one(n.id), fmt.Sprintf("node %d was killed %d times without a shutdown or an error, as by a memory limit or a liveness probe", n.id, len(kills)), kills...)
+	} else if len(kills) > 0 && n.log != nil && n.log.Kraftd { // its failover is too short to show in the summary
+		c.note("Node %d was killed or crashed: it has %s without a shutdown in the last %.0f minutes",
+			n.id, count(len(kills), "restart"), within.Minutes())
 	}
 }

@@ -22,6 +22,12 @@ func (c *checker) versions() {
 	for _, n := range c.copies.Registrations {
 		supports := c.inMetadata("offset %d: %s %d (%s) registered with metadata.version %d to %d, and the cluster has %d", n.Offset, n.Role, n.ID, n.State, n.Min, n.Max, level)
 		switch {
+		case n.NeedsNewerKraftd:
+			summary := fmt.Sprintf("controller %d is now a broker but still registered, and holds metadata.version at %s or below",
+				n.ID, metadata.Version(n.Max))
+			f := c.failsBecause(diagnosis.DepartedNode, one(n.ID), summary, supports)
+			f.Advice = "Upgrade the voters to kraftd 0.9 or later, one at a time. It disregards a former controller that runs as a broker."
+			f.Command = "kraftd version"
 		case n.BlocksUpgrade:
 			f := c.failsBecause(diagnosis.DepartedNode, one(n.ID),
 				fmt.Sprintf("%s %d is %s but still registered, and holds metadata.version at %s or below", n.Role, n.ID, n.State, metadata.Version(n.Max)), supports)

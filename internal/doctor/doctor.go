@@ -29,8 +29,9 @@
 // node's log. A refusal is over once the node has been accepted, even if Kafka repeats the old error.
 //
 // An election storm is three leader changes in the last 30 minutes that no stop or crash explains, or five failed
-// elections in a row. It has passed once a leader has stayed twice as long as those before it. Logs cannot show whether
-// a slow disk or a short timeout caused it.
+// elections in a row. A kill of kraftd explains a change only if a follower found the leader's port closed, or the
+// leader restarted within five seconds. A storm has passed once a leader has stayed twice as long as those before it.
+// Logs cannot show whether a slow disk or a short timeout caused it.
 package doctor
 
 import (

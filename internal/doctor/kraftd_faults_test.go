@@ -3,14 +3,20 @@ package doctor
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/quorate/quorate/impl/node/loopback"
 	"github.com/quorate/quorate/internal/doctor/timeline"
+	"github.com/quorate/quorate/internal/shared/client"
 )
 
 // replacedLeaders returns logs in which three leaders are replaced after 15 quiet seconds, and return 10 seconds later.
-func replacedLeaders(killed bool) disks {
+// Each has a fault: it is "killed", it "stalls" and continues, or it is "frozen" and killed after the election.
+func replacedLeaders(faults ...string) disks {
 	logs := disks{}
 	log := func(node, second int, format string, args ...any) {
 		logs[fmt.Sprint(node, ".log")] += kraftdLine(node, second, "level=INFO msg="+fmt.Sprintf(format, args...))
@@ -25,9 +31,20 @@ func replacedLeaders(killed bool) disks {
 	for round := range 4 {
 		leader, third, former := round%3+1, (round+1)%3+1, (round+2)%3+1
 		second, epoch := 1+15*round, round+1
+		fault := ""
+		if round > 0 {
+			fault = faults[round-1]
+		}
+		closed := `"cannot connect" peer=%d addr=a:%[1]d error="dial tcp a:%[1]d: connect: connection refused"`
+		if fault == "killed" {
+			log(leader, second, closed, former)
+		}
 		log(leader, second, `"is Leader" epoch=%d leader=%d`, epoch, leader)
 		log(third, second, `"is Follower" epoch=%d leader=%d`, epoch, leader)
-		if killed && round > 0 {
+		if fault == "frozen" {
+			log(leader, second+3, closed, former)
+		}
+		if fault == "killed" || fault == "frozen" {
 			start(former, second+10)
 			log(former, second+10, `"is Resigned" epoch=%d leader=%d`, epoch-1, former)
 		}
@@ -37,13 +54,29 @@ func replacedLeaders(killed bool) disks {
 }
 
 func TestKilledLeadersAreNoStorm(t *testing.T) {
-	got, text := outcome(t, examine(t, replacedLeaders(true)))
+	got, text := outcome(t, examine(t, replacedLeaders("killed", "killed", "killed")))
 	assert.Equal(t, "healthy", got, text)
 	assert.NotContains(t, text, "no leader", "a quiet leader has not died at its last line")
+	assert.Contains(t, text, "Node 2 was killed or crashed: it has 1 restart without a shutdown")
 
-	got, text = outcome(t, examine(t, replacedLeaders(false)))
+	got, text = outcome(t, examine(t, replacedLeaders("stalls", "stalls", "stalls")))
 	assert.Equal(t, "election-storm", got, text)
 	assert.Contains(t, text, "a dead broker keeps its partitions for longer")
+}
+
+func TestFrozenLeadersThatAreKilledLater(t *testing.T) {
+	for want, logs := range map[string]disks{
+		"stopped answering 3 times, and was then killed 3 times": replacedLeaders("frozen", "frozen", "frozen"),
+		"stopped answering 3 times, and was then killed once":    replacedLeaders("stalls", "frozen", "stalls"),
+	} {
+		got, text := outcome(t, examine(t, logs))
+		assert.Equal(t, "election-storm", got, text)
+		assert.Contains(t, text, want)
+		assert.NotContains(t, text, "had not stopped: ")
+		assert.NotContains(t, text, "fetch.timeout")
+	}
+	got, text := outcome(t, examine(t, replacedLeaders("frozen", "killed", "frozen")))
+	assert.Equal(t, "healthy", got, text)
 }
 
 func TestWhoRefusesACertificate(t *testing.T) {
@@ -73,4 +106,34 @@ func TestUpgradeThatAFencedFormerControllerBlocks(t *testing.T) {
 	got, text := outcome(t, examine(t, disks{"1.log": kraftdLog(t, false, "a") + refusal}))
 	assert.Equal(t, "departed-node", got, text)
 	assert.Contains(t, text, "wait until it is unfenced")
+}
+
+// The log is that of a real node, so that a change of its wording cannot hide the refusal from the doctor.
+func TestKraftdThatIsTooOld(t *testing.T) {
+	for _, unstable := range []string{"false", "true"} {
+		t.Run("unstable="+unstable, func(t *testing.T) {
+			v := startSoleVoter(t, loopback.Addr(t), "unstable.feature.versions.enable="+unstable+"\n")
+			conn, err := client.Dialer{ClientID: "c"}.Dial(v.addr, time.Now().Add(time.Minute))
+			require.NoError(t, err)
+			defer conn.Close()
+
+			newerKafka := kmsg.NewPtrControllerRegistrationRequest()
+			newerKafka.ControllerID = 4
+			newerKafka.Features = []kmsg.ControllerRegistrationRequestFeature{
+				{Name: "metadata.version", MinSupportedVersion: 7, MaxSupportedVersion: 35},
+			}
+			_, err = conn.Ask(newerKafka)
+			require.NoError(t, err)
+			_, err = conn.Ask(&kmsg.UpdateFeaturesRequest{
+				TimeoutMillis:  60_000,
+				FeatureUpdates: []kmsg.UpdateFeaturesRequestFeatureUpdate{{Feature: "metadata.version", MaxVersionLevel: 35, UpgradeType: 1}},
+			})
+			require.NoError(t, err)
+			v.await("too old")
+
+			got, text := outcome(t, examine(t, v.files()))
+			assert.Equal(t, "departed-node", got, text)
+			assert.Contains(t, text, "the kraftd of node 1 is too old")
+		})
+	}
 }

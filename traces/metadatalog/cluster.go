@@ -10,8 +10,7 @@ import (
 
 // cluster is the part of the metadata that concerns leadership and registrations.
 type cluster struct {
-	controllers map[int32]Registration
-	isKraftd    map[int32]bool // by controller
+	controllers map[int32]*controllerNode
 	brokers     map[int32]*broker
 	topics      map[records.UUID]*topic
 	byName      map[string]*topic
@@ -89,8 +88,7 @@ const maxPlacement = 32
 
 func newCluster() *cluster {
 	return &cluster{
-		isKraftd:    map[int32]bool{},
-		controllers: map[int32]Registration{}, brokers: map[int32]*broker{}, topics: map[records.UUID]*topic{}, byName: map[string]*topic{}, minISR: map[string]int{},
+		controllers: map[int32]*controllerNode{}, brokers: map[int32]*broker{}, topics: map[records.UUID]*topic{}, byName: map[string]*topic{}, minISR: map[string]int{},
 		features: map[string]int16{}, placements: map[string]*placement{}, leaderless: map[*partition]since{},
 	}
 }

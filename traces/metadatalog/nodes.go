@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"encoding/binary"
 	"fmt"
-	"maps"
+	"math"
 	"slices"
 
 	"github.com/quorate/quorate/kafka/records"
@@ -24,40 +24,69 @@ type Registration struct {
 	// Offset is the offset of the registration, or the end offset of the snapshot that contains it.
 	Offset int64 `json:"offset"`
 	// BlocksUpgrade reports whether the node is fenced or not a voter, and supports a lower metadata.version than
-	// all voters and unfenced brokers. With kraftd as the voters, a controller that has become a broker does not.
+	// all voters and unfenced brokers. A controller that has become a broker does not, if all voters run kraftd 0.9 or later.
 	BlocksUpgrade bool `json:"blocksUpgrade,omitempty"`
+	// NeedsNewerKraftd reports whether the node blocks an upgrade only because a voter runs kraftd 0.8 or earlier.
+	NeedsNewerKraftd bool `json:"needsNewerKraftd,omitempty"`
 }
 
-const metadataVersion = "metadata.version"
+// controllerNode is a registered controller.
+type controllerNode struct {
+	Registration
+	// revision is the highest level of kraftdFeature that it supports, or 0 for Kafka.
+	revision int16
+	// replaced is set if a broker with its id has registered since.
+	replaced bool
+}
 
-// kraftdFeature is a feature that only kraftd registers.
-const kraftdFeature = "quorate.cluster.id"
+const (
+	metadataVersion = "metadata.version"
+	// kraftdFeature is a feature that only kraftd registers.
+	kraftdFeature = "quorate.cluster.id"
+	// skipsFormerControllers is the first revision of kraftd that disregards a controller which has become a broker.
+	skipsFormerControllers = 2
+)
 
 func (j *validator) registerController(r *records.RegisterControllerRecord) {
-	c := Registration{Role: "controller", ID: r.ControllerID, Offset: j.now.Offset}
+	c := &controllerNode{Registration: Registration{Role: "controller", ID: r.ControllerID, Offset: j.now.Offset}}
 	for _, f := range r.Features {
-		if f.Name == metadataVersion {
+		switch f.Name {
+		case metadataVersion:
 			c.Min, c.Max = f.MinSupportedVersion, f.MaxSupportedVersion
+		case kraftdFeature:
+			c.revision = f.MaxSupportedVersion
 		}
 	}
+	// A snapshot has a controller after the broker with its id, unless the controller is known to have registered last.
+	c.replaced = j.snapshot && j.brokers[c.ID] != nil && j.brokers[c.ID].registered
 	j.controllers[c.ID] = c
-	j.isKraftd[c.ID] = slices.ContainsFunc(r.Features, func(f records.ControllerFeature) bool { return f.Name == kraftdFeature })
 }
 
-// replacedByBroker reports whether the voters disregard a controller's registration, because the node has since
-// registered as a broker and is unfenced. Kafka's controllers never do.
-func (j *validator) replacedByBroker(r Registration, voters []Voter) bool {
-	hasKafka := slices.ContainsFunc(voters, func(v Voter) bool { return !j.isKraftd[v.ID] })
-	b := j.brokers[r.ID]
-	if r.Role != "controller" || hasKafka || b == nil {
-		return false
+// runsAsBroker reports whether a controller has since registered as a broker, which is unfenced.
+func (j *validator) runsAsBroker(id int32) bool {
+	b := j.brokers[id]
+	return j.controllers[id].replaced && b.registered && !b.fenced
+}
+
+// oldestRevision returns the lowest revision of kraftd among the voters, or 0 if one of them may be Kafka.
+func (j *validator) oldestRevision(voters []Voter) int16 {
+	oldest := int16(math.MaxInt16)
+	for _, v := range voters {
+		c := j.controllers[v.ID]
+		if c == nil {
+			return 0
+		}
+		oldest = min(oldest, c.revision)
 	}
-	return b.registered && !b.fenced && b.registration.Offset >= r.Offset
+	return oldest
 }
 
 // listRegistrations fills in Report.Registrations.
 func (j *validator) listRegistrations(voters []Voter) {
-	all := slices.Collect(maps.Values(j.controllers))
+	var all []Registration
+	for _, c := range j.controllers {
+		all = append(all, c.Registration)
+	}
 	for i, c := range all {
 		switch {
 		case len(voters) == 0:
@@ -93,11 +122,14 @@ func (j *validator) listRegistrations(voters []Voter) {
 		}
 	}
 	reachable = min(reachable, cmp.Or(newestBroker, reachable))
+	revision := j.oldestRevision(voters)
 	for i, r := range all {
-		if j.replacedByBroker(r, voters) {
+		isFormer := r.Role == "controller" && j.runsAsBroker(r.ID)
+		if isFormer && revision >= skipsFormerControllers {
 			continue
 		}
 		all[i].BlocksUpgrade = absent(r) && r.Max > 0 && r.Max < reachable && j.features[metadataVersion] < reachable
+		all[i].NeedsNewerKraftd = all[i].BlocksUpgrade && isFormer && revision > 0
 	}
 	slices.SortFunc(all, func(a, b Registration) int { return cmp.Or(cmp.Compare(b.Role, a.Role), cmp.Compare(a.ID, b.ID)) })
 	j.report.Registrations = all

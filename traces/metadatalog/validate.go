@@ -240,6 +240,9 @@ func (j *validator) register(r *records.RegisterBrokerRecord, first int64) {
 		}
 		if !same {
 			b.registrations++
+			if c := j.controllers[b.id]; c != nil {
+				c.replaced = true
+			}
 		}
 	}
 	b.registered, b.epoch, b.incarnation, b.dirs = true, r.BrokerEpoch, r.IncarnationID, r.LogDirs

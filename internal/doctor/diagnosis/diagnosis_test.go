@@ -19,6 +19,7 @@ import (
 var harmless = regexp.MustCompile(`^(` + strings.Join([]string{
 	`(df|ls|grep|free|printenv|iostat|getent hosts|nc -vz|openssl s_client|jq)( [^;&|<>$\x60()]*)?`,
 	`ss -ltnp`,
+	`kraftd version`,
 	`tr -d QUOTED`,
 	`kafka-storage\.sh info -c CONFIG`,
 	`kafka-features\.sh --bootstrap-controller HOST:PORT describe`,

@@ -15,6 +15,12 @@ const Kraftd = "kraftd"
 // OlderNode is the attribute with the id of the node whose registration has made kraftd refuse an upgrade.
 const OlderNode = "olderNode"
 
+// NewerLevel is the attribute with a level of Kafka that kraftd has refused because it is too old itself.
+const NewerLevel = "newerLevel"
+
+// failedUpdate matches the beginning that kraftd adds to its reason for refusing an upgrade.
+const failedUpdate = `^(?:The update failed for all features since the following feature had an error: )?`
+
 // kraftdExit matches the error that kraftd prints when it ends.
 var kraftdExit = regexp.MustCompile(`(?:^|\s)kraftd (?:start|format): (?:node (\d+): )?(.*)`)
 
@@ -66,9 +72,13 @@ var (
 	// clientAttributes are those of other lines that a client has chosen.
 	clientAttributes = []string{"subjects", "principal", "client", "itsCluster", "topic", "keys"}
 	// blockedUpgrade matches a whole reason, so that a client cannot imitate it with the name of a feature.
-	blockedUpgrade = regexp.MustCompile(`^(?:The update failed for all features since the following feature had an error: )?` +
+	blockedUpgrade = regexp.MustCompile(failedUpdate +
 		`(Invalid update version \d{1,5} for feature metadata\.version\. (?:Broker|Controller) (\d{1,10}) supports levels \d{1,5} to \d{1,5}\.` +
 		`(?: If it is now only a broker, start it and wait until it is unfenced\.)?)$`)
+	// levelTooNew matches a whole reason too.
+	levelTooNew = regexp.MustCompile(failedUpdate +
+		`(Invalid update version (35) for feature metadata\.version\. This kraftd is too old for Kafka's 4\.5-IV1: upgrade kraftd first\.)` +
+		` If you mean \S+, (?:set unstable\.feature\.versions\.enable=true and )?ask for level 10034(?: to see which node lacks it)?\.$`)
 )
 
 // fromKraftd returns the entry in an object that kraftd has logged. Only its name gives a field a meaning.
@@ -97,8 +107,12 @@ func fromKraftd(object map[string]any) (l Entry, ok bool) {
 		}
 	}
 	if l.Attributes["request"] == "UpdateFeatures" {
-		if m := blockedUpgrade.FindStringSubmatch(fmt.Sprint(object["reason"])); m != nil {
+		reason := fmt.Sprint(object["reason"])
+		if m := blockedUpgrade.FindStringSubmatch(reason); m != nil {
 			l.Attributes["reason"], l.Attributes[OlderNode] = m[1], m[2]
+		}
+		if m := levelTooNew.FindStringSubmatch(reason); m != nil {
+			l.Attributes["reason"], l.Attributes[NewerLevel] = m[1], m[2]
 		}
 	}
 	return l, true

@@ -78,7 +78,9 @@ type Builder struct {
 	// registered is the last time that a controller logged a broker's registration.
 	registered int64
 	// unblocked is the last time that kraftd updated features or removed a registration, which outdates a refused upgrade.
-	unblocked  int64
+	unblocked int64
+	// closed holds the times at which a kraftd found the port of each node closed.
+	closed     map[int32][]int64
 	recurring  recurring
 	conditions map[conditionKey]*condition
 	entries    int
@@ -145,7 +147,7 @@ const repeatGap = 10 * time.Second
 
 func NewBuilder() *Builder {
 	return &Builder{nodes: map[int32]*nodeLog{}, seen: map[uint64]string{}, repeated: map[uint64][]*fact{}, seed: maphash.MakeSeed(), writers: map[string]*writer{},
-		conditions: map[conditionKey]*condition{}}
+		conditions: map[conditionKey]*condition{}, closed: map[int32][]int64{}}
 }
 
 // Take processes an entry. An entry without a node id is attributed to the node of the surrounding entries.

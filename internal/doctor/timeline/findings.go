@@ -313,15 +313,27 @@ func (d *diagnoser) namedCauses() {
 				f.Summary = diagnosis.Nodes(s.Node) + " refuses a broker that " + cause.Problem()
 			}
 		case diagnosis.DepartedNode:
-			f.Blame(s.Peer).Summary = fmt.Sprintf("metadata.version cannot be raised because node %d is registered with an older release", s.Peer)
-			// No release of Kafka has the private level, which kraftd up to 0.8 also logs for a request of level 35.
-			if strings.Contains(text, "update version 10034 ") {
-				f.Summary = fmt.Sprintf("metadata.version cannot be raised to kraftd's own level, which node %d does not support",
-					s.Peer)
-				f.Advice = "If you asked for Kafka's level 35 (4.5-IV1), kraftd is too old for it: upgrade kraftd first. " +
-					"Its own level needs a current kraftd on every registered node."
-			}
+			refusedUpgrade(f, s)
 		}
+	}
+}
+
+// refusedUpgrade words the finding for a refusal to raise metadata.version.
+func refusedUpgrade(f *Finding, s *Symptom) {
+	const prefix = "metadata.version cannot be raised"
+	switch {
+	case s.Peer < 0:
+		f.Summary = fmt.Sprintf("%s to 4.5-IV1, because the kraftd of node %d is too old for that level", prefix, s.Node)
+		f.Advice = "Upgrade kraftd on all voters to a version that knows Kafka 4.5, and repeat the request. " +
+			"The cluster keeps working at its present level."
+		f.Command = "kraftd version"
+	case strings.Contains(s.Text, "update version 10034 "):
+		// No release of Kafka has the private level, which kraftd up to 0.8 also logs for a request of level 35.
+		f.Blame(s.Peer).Summary = fmt.Sprintf("%s to kraftd's own level, which node %d does not support", prefix, s.Peer)
+		f.Advice = "If you asked for Kafka's level 35 (4.5-IV1), kraftd is too old for it: upgrade kraftd first. " +
+			"Its own level needs a current kraftd on every registered node."
+	default:
+		f.Blame(s.Peer).Summary = fmt.Sprintf("%s because node %d is registered with an older release", prefix, s.Peer)
 	}
 }
 
@@ -501,57 +513,4 @@ func (d *diagnoser) reachedBefore(s *Symptom) bool {
 func (d *diagnoser) running(id int32) bool {
 	n := d.nodes[id]
 	return n == nil || !n.stopped && !n.failed
-}
-
-// storm reports repeated elections that no stop, crash or restart explains.
-func (d *diagnoser) storm() {
-	const changes, failures = 3, 5
-	interrupted := map[int32][]*Symptom{} // keyed by the interrupted leader
-	for i := range d.a.Signs {
-		switch s := &d.a.Signs[i]; {
-		case s.Kind == Stopped, s.Kind == Killed, s.Kind == Resigned, s.Kind == Started, s.Fatal:
-			interrupted[s.Node] = append(interrupted[s.Node], s)
-		case s.Kind == Unreachable && s.address != "" && (d.nodes[s.Peer] == nil || !d.nodes[s.Peer].began):
-			interrupted[s.Peer] = append(interrupted[s.Peer], s)
-		}
-	}
-	var unexplained, failed []*Symptom
-	var previous *Election
-	for i := range d.a.Elections {
-		e := &d.a.Elections[i]
-		if d.a.To.Sub(e.At) > 3*time.Duration(recent) {
-			continue
-		}
-		if e.Leader < 0 {
-			failed = append(failed, d.stood(e))
-			continue
-		}
-		explains := func(s *Symptom) bool { return explainsChange(s, previous, e) }
-		if previous != nil && !slices.ContainsFunc(interrupted[previous.Leader], explains) {
-			s := d.stood(e)
-			s.Kind, s.Node, s.At, s.Text = Reported, e.Leader, e.Led, fmt.Sprintf("it leads epoch %d, although node %d, the leader of epoch %d, had not stopped", e.Epoch, previous.Leader, previous.Epoch)
-			unexplained = append(unexplained, s)
-		}
-		previous, failed = e, nil
-	}
-	blocked := d.ongoing(func(s *Symptom) bool { return s.Kind == Refused || s.Kind == Unreachable && s.address != "" })
-	switch {
-	case len(unexplained) >= changes && len(blocked) == 0:
-		d.report(diagnosis.ElectionStorm, fmt.Sprintf("the leader changed %d times although it had not stopped: nodes stall, or the timeouts are too short for them", len(unexplained)), unexplained...)
-	case len(failed) >= failures && len(blocked) == 0 && d.a.Leader < 0:
-		d.report(diagnosis.ElectionStorm, fmt.Sprintf("%d elections in a row failed although all voters are reachable: nodes stall, or the timeouts are too short for them", len(failed)), failed...)
-	}
-}
-
-// explainsChange reports whether an interruption of the leader of one election explains the next election.
-func explainsChange(s *Symptom, previous, next *Election) bool {
-	switch {
-	case s.order <= previous.order:
-		return false
-	case s.order < next.order:
-		return true
-	case s.Kind == Killed && s.Epoch == previous.Epoch:
-		return true // a kill may show only at the restart, but a leader that had only stalled would have seen a later epoch
-	}
-	return s.Kind != Started && !s.At.IsZero() && s.At.Sub(next.Led) < repeatGap/2
 }

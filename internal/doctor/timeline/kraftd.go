@@ -59,6 +59,9 @@ func (t *Builder) kraftdLine(n *nodeLog, l *logline.Entry) {
 	case has("peer") && has("error"):
 		f.kind, f.peer, f.open = Refused, max(number("peer"), -1), true
 		f.text, f.address, f.cause = l.Attributes["error"], l.Attributes["addr"], diagnosis.Classify(l.Attributes["error"])
+		if strings.Contains(f.text, "connection refused") {
+			t.closed[f.peer] = append(t.closed[f.peer], l.When)
+		}
 		if l.Level != "ERROR" && f.cause != diagnosis.Authentication {
 			f.kind, f.text = Unreachable, noConnection+" to "+f.address
 		}
@@ -84,7 +87,7 @@ func (t *Builder) kraftdLine(n *nodeLog, l *logline.Entry) {
 			}
 		}
 		t.add(l, &f)
-	case has(logline.OlderNode):
+	case has(logline.OlderNode), has(logline.NewerLevel):
 		f.kind, f.open, f.text, f.cause = Reported, true, l.Attributes["reason"], diagnosis.DepartedNode
 		f.peer = number(logline.OlderNode)
 		t.add(l, &f)
