@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/node"
@@ -73,12 +74,16 @@ func unreadable(feature string, to int16) string {
 }
 
 // explainLegacyVersion rewords the refusal of a request for level 35. In a cluster that cannot have the private level
-// which replaces it, the operator most likely means Kafka's level, and no other node is at fault.
+// which replaces it, the operator may mean Kafka's level. If a node has that level, no other node is at fault.
 func (c *Controller) explainLegacyVersion(refused *refusal) *refusal {
 	const asked, private = metadata.LegacyClusterIDVersion, metadata.ClusterIDVersion
 	available := !c.cfg.StableFeatures && c.unsupported(metadata.VersionFeature, int16(private)) == ""
 	if available || c.version().StoresClusterID() {
 		return refused
+	}
+	if !c.hasBrokerWith(asked) {
+		message := strings.Replace(refused.message, fmt.Sprintf("version %d ", private), fmt.Sprintf("version %d ", asked), 1)
+		return &refusal{refused.code, message + " If you mean Kafka's level 35, this kraftd is too old as well."}
 	}
 	remedy := fmt.Sprintf("ask for level %d to see which node lacks it", private)
 	if c.cfg.StableFeatures {
@@ -87,6 +92,21 @@ func (c *Controller) explainLegacyVersion(refused *refusal) *refusal {
 	return &refusal{refused.code, fmt.Sprintf("Invalid update version %d for feature %s. "+
 		"This kraftd is too old for Kafka's %s: upgrade kraftd first. If you mean %s, %s.",
 		asked, metadata.VersionFeature, asked, private, remedy)}
+}
+
+// hasBrokerWith reports whether a registered broker supports one of Kafka's levels of metadata.version.
+func (c *Controller) hasBrokerWith(level metadata.Version) bool {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	supports := func(f records.BrokerFeature) bool {
+		return f.Name == metadata.VersionFeature && f.MaxSupportedVersion >= int16(level)
+	}
+	for _, b := range c.image.Brokers {
+		if slices.ContainsFunc(b.Features, supports) {
+			return true
+		}
+	}
+	return false
 }
 
 // unregisteredVoter names another voter whose levels are unknown because it has never registered, or returns "".
