@@ -23,7 +23,7 @@ func (c *checker) versions() {
 		supports := c.inMetadata("offset %d: %s %d (%s) registered with metadata.version %d to %d, and the cluster has %d", n.Offset, n.Role, n.ID, n.State, n.Min, n.Max, level)
 		switch {
 		case n.NeedsNewerKraftd:
-			summary := fmt.Sprintf("controller %d is now a broker but still registered, and holds metadata.version at %s or below",
+			summary := fmt.Sprintf("controller %d is now a broker, but a leader with kraftd 0.8 or earlier holds metadata.version at %s for it",
 				n.ID, metadata.Version(n.Max))
 			f := c.failsBecause(diagnosis.DepartedNode, one(n.ID), summary, supports)
 			f.Advice = "Upgrade the voters to kraftd 0.9 or later, one at a time. It disregards a former controller that runs as a broker."
@@ -35,6 +35,7 @@ func (c *checker) versions() {
 				f.Command = "kraftd recover -config CONFIG -drop-controller ID"
 			}
 			f.Fill("ID", fmt.Sprint(n.ID))
+		case n.Kraftd && metadata.Version(level) == metadata.ClusterIDVersion: // its range lists only Kafka's levels
 		case n.Max > 0 && n.Max < level && (n.State == "voter" || n.State == "unfenced"):
 			c.failsBecause(diagnosis.OldRelease, one(n.ID), diagnosis.Nodes(n.ID)+" "+diagnosis.OldRelease.Problem(), supports)
 		}

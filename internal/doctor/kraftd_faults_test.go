@@ -2,6 +2,8 @@ package doctor
 
 import (
 	"fmt"
+	"os"
+	"strings"
 	"testing"
 	"time"
 
@@ -36,7 +38,9 @@ func replacedLeaders(faults ...string) disks {
 			fault = faults[round-1]
 		}
 		closed := `"cannot connect" peer=%d addr=a:%[1]d error="dial tcp a:%[1]d: connect: connection refused"`
-		if fault == "killed" {
+		if fault == "killed" && round == 2 { // behind a forwarder
+			log(leader, second, `"cannot connect" peer=%d addr=a:%[1]d error="ApiVersions: read: connection reset by peer"`, former)
+		} else if fault == "killed" {
 			log(leader, second, closed, former)
 		}
 		log(leader, second, `"is Leader" epoch=%d leader=%d`, epoch, leader)
@@ -108,32 +112,62 @@ func TestUpgradeThatAFencedFormerControllerBlocks(t *testing.T) {
 	assert.Contains(t, text, "wait until it is unfenced")
 }
 
+// upgradeTo35 registers a broker with a highest level, unless that is 0, and asks a real node for level 35.
+func upgradeTo35(t *testing.T, unstable bool, brokerLevel int16) *soleVoter {
+	v := startSoleVoter(t, loopback.Addr(t), fmt.Sprintf("unstable.feature.versions.enable=%t\nquorate.format.release.version=3.9\n", unstable))
+	v.await("msg=registered")
+	conn, err := client.Dialer{ClientID: "c"}.Dial(v.addr, time.Now().Add(time.Minute))
+	require.NoError(t, err)
+	defer conn.Close()
+	if brokerLevel > 0 {
+		q := kmsg.NewPtrBrokerRegistrationRequest()
+		q.BrokerID, q.ClusterID, q.LogDirs = 4, "doctor", [][16]byte{{1}}
+		q.Features = []kmsg.BrokerRegistrationRequestFeature{
+			{Name: "metadata.version", MinSupportedVersion: 7, MaxSupportedVersion: brokerLevel},
+		}
+		r, err := conn.Ask(q)
+		require.NoError(t, err)
+		require.Zero(t, r.(*kmsg.BrokerRegistrationResponse).ErrorCode)
+	}
+	update := kmsg.UpdateFeaturesRequestFeatureUpdate{Feature: "metadata.version", MaxVersionLevel: 35, UpgradeType: 1}
+	_, err = conn.Ask(&kmsg.UpdateFeaturesRequest{TimeoutMillis: 60_000, FeatureUpdates: []kmsg.UpdateFeaturesRequestFeatureUpdate{update}})
+	require.NoError(t, err)
+	v.await("request=UpdateFeatures")
+	return v
+}
+
 // The log is that of a real node, so that a change of its wording cannot hide the refusal from the doctor.
-func TestKraftdThatIsTooOld(t *testing.T) {
-	for _, unstable := range []string{"false", "true"} {
-		t.Run("unstable="+unstable, func(t *testing.T) {
-			v := startSoleVoter(t, loopback.Addr(t), "unstable.feature.versions.enable="+unstable+"\n")
-			conn, err := client.Dialer{ClientID: "c"}.Dial(v.addr, time.Now().Add(time.Minute))
-			require.NoError(t, err)
-			defer conn.Close()
-
-			newerKafka := kmsg.NewPtrControllerRegistrationRequest()
-			newerKafka.ControllerID = 4
-			newerKafka.Features = []kmsg.ControllerRegistrationRequestFeature{
-				{Name: "metadata.version", MinSupportedVersion: 7, MaxSupportedVersion: 35},
-			}
-			_, err = conn.Ask(newerKafka)
-			require.NoError(t, err)
-			_, err = conn.Ask(&kmsg.UpdateFeaturesRequest{
-				TimeoutMillis:  60_000,
-				FeatureUpdates: []kmsg.UpdateFeaturesRequestFeatureUpdate{{Feature: "metadata.version", MaxVersionLevel: 35, UpgradeType: 1}},
-			})
-			require.NoError(t, err)
-			v.await("too old")
-
-			got, text := outcome(t, examine(t, v.files()))
-			assert.Equal(t, "departed-node", got, text)
-			assert.Contains(t, text, "the kraftd of node 1 is too old")
+func TestRefusalOfLevel35(t *testing.T) {
+	const tooOld = "the kraftd of node 1 is too old"
+	for name, c := range map[string]struct {
+		unstable    bool
+		brokerLevel int16
+		want        string
+	}{
+		"newer broker":           {brokerLevel: 35, want: tooOld},
+		"newer broker, unstable": {brokerLevel: 35, unstable: true, want: tooOld},
+		"older broker":           {brokerLevel: 33, want: "node 4 is registered with an older release"},
+		"no broker":              {want: "are healthy"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			_, text := outcome(t, examine(t, upgradeTo35(t, c.unstable, c.brokerLevel).files()))
+			assert.Contains(t, text, c.want)
 		})
 	}
+}
+
+func TestPrivateLevelIsNotTooNewForKraftd(t *testing.T) {
+	v := upgradeTo35(t, true, 0)
+	files := v.files()
+	_, dir, _ := strings.Cut(v.config, "log.dirs=")
+	dir, _, _ = strings.Cut(dir, "\n")
+	for _, name := range []string{"/meta.properties", metadataDir + firstSegment} {
+		content, err := os.ReadFile(dir + name)
+		require.NoError(t, err)
+		files["d1"+name] = string(content)
+	}
+	r := examine(t, files)
+	got, text := outcome(t, r)
+	require.EqualValues(t, 10034, r.cluster.copies.Features["metadata.version"])
+	assert.Equal(t, "healthy", got, text)
 }

@@ -21,6 +21,8 @@ type Registration struct {
 	// them.
 	Min int16 `json:"minMetadataVersion"`
 	Max int16 `json:"maxMetadataVersion"`
+	// Kraftd reports whether a controller is a kraftd of 0.5 or later, which also supports a private level beyond Max.
+	Kraftd bool `json:"kraftd,omitempty"`
 	// Offset is the offset of the registration, or the end offset of the snapshot that contains it.
 	Offset int64 `json:"offset"`
 	// BlocksUpgrade reports whether the node is fenced or not a voter, and supports a lower metadata.version than
@@ -54,7 +56,7 @@ func (j *validator) registerController(r *records.RegisterControllerRecord) {
 		case metadataVersion:
 			c.Min, c.Max = f.MinSupportedVersion, f.MaxSupportedVersion
 		case kraftdFeature:
-			c.revision = f.MaxSupportedVersion
+			c.Kraftd, c.revision = true, f.MaxSupportedVersion
 		}
 	}
 	// A snapshot has a controller after the broker with its id, unless the controller is known to have registered last.

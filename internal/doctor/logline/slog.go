@@ -74,7 +74,8 @@ var (
 	// blockedUpgrade matches a whole reason, so that a client cannot imitate it with the name of a feature.
 	blockedUpgrade = regexp.MustCompile(failedUpdate +
 		`(Invalid update version \d{1,5} for feature metadata\.version\. (?:Broker|Controller) (\d{1,10}) supports levels \d{1,5} to \d{1,5}\.` +
-		`(?: If it is now only a broker, start it and wait until it is unfenced\.)?)$`)
+		`(?: If it is now only a broker, start it and wait until it is unfenced\.)?` +
+		`(?: If you mean Kafka's level 35, this kraftd is too old as well\.)?)$`)
 	// levelTooNew matches a whole reason too.
 	levelTooNew = regexp.MustCompile(failedUpdate +
 		`(Invalid update version (35) for feature metadata\.version\. This kraftd is too old for Kafka's 4\.5-IV1: upgrade kraftd first\.)` +

@@ -323,6 +323,7 @@ func refusedUpgrade(f *Finding, s *Symptom) {
 	const prefix = "metadata.version cannot be raised"
 	switch {
 	case s.Peer < 0:
+		f.Blame() // the cause's nodes are registrations to upgrade or remove, and this node is the leader
 		f.Summary = fmt.Sprintf("%s to 4.5-IV1, because the kraftd of node %d is too old for that level", prefix, s.Node)
 		f.Advice = "Upgrade kraftd on all voters to a version that knows Kafka 4.5, and repeat the request. " +
 			"The cluster keeps working at its present level."

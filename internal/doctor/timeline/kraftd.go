@@ -59,7 +59,7 @@ func (t *Builder) kraftdLine(n *nodeLog, l *logline.Entry) {
 	case has("peer") && has("error"):
 		f.kind, f.peer, f.open = Refused, max(number("peer"), -1), true
 		f.text, f.address, f.cause = l.Attributes["error"], l.Attributes["addr"], diagnosis.Classify(l.Attributes["error"])
-		if strings.Contains(f.text, "connection refused") {
+		if containsAny(f.text, "connection refused", "connection reset", "EOF") { // a forwarder accepts the connection first
 			t.closed[f.peer] = append(t.closed[f.peer], l.When)
 		}
 		if l.Level != "ERROR" && f.cause != diagnosis.Authentication {
