@@ -46,6 +46,35 @@ func TestFormerVoterSuspendsNothing(t *testing.T) {
 	}
 }
 
+// While a voter does not record, the validator checks several replicas together less and less often. That pause must
+// not outlast the voter.
+func TestChecksResumeWhenUnrecordedVoterLeaves(t *testing.T) {
+	for seed := range uint64(3) {
+		r, dir := starts.RetireUnrecordedVoter(seed+1), t.TempDir()
+		require.NoError(t, r.Failure)
+		require.NoError(t, export(dir, r.World.Shared, starts.RecordingDir))
+		stream := traces.Stream{Paths: []string{dir}}
+		whole, err := stream.Validate(t.Context(), traces.Options{})
+		require.NoError(t, err)
+
+		complete := false
+		stream.Observe = func(it *traces.Item) (goOn bool) {
+			if it.Event == nil || len(it.Event.State.Voters) == 0 {
+				return true
+			}
+			all := len(it.Event.State.Voters) == r.Voters
+			complete = complete || all
+			return all || !complete
+		}
+		before, err := stream.Validate(t.Context(), traces.Options{})
+		require.NoError(t, err)
+		events := whole.Stats.Events - before.Stats.Events
+		checked := whole.Stats.Stream.WithHistory - before.Stats.Stream.WithHistory
+		t.Log(checked, events)
+		assert.Greater(t, checked, events*9/10, "seed %d", seed+1)
+	}
+}
+
 // judgeReplacements requires a verdict on each run: whole, with late starts, and with one node's late start.
 func judgeReplacements(t *testing.T, runs int, want traces.Verdict) map[string]int {
 	counts, loses := map[string]int{}, want == traces.Rejected

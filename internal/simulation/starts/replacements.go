@@ -85,6 +85,26 @@ func RetireVoter(seed uint64) *Replacement {
 	}}.perform(seed, false)
 }
 
+// RetireUnrecordedVoter performs a run in which a voter that does not record is removed after many writes, as Kafka's
+// voters are in a migration.
+func RetireUnrecordedVoter(seed uint64) *Replacement {
+	return replacementScript{"a voter without a recording leaves", func(r *Replacement) {
+		r.form(true)
+		n := r.voters[0]
+		n.stop()
+		delete(n.settings, traceKey)
+		n.start()
+		for range 40 {
+			r.writeSome()
+		}
+		r.perform(removeVoterRequest(n))
+		n.stop()
+		for range 10 {
+			r.writeSome()
+		}
+	}}.perform(seed, false)
+}
+
 func (script replacementScript) perform(seed uint64, wrongly bool) *Replacement {
 	r := &Replacement{random: rand.New(rand.NewPCG(seed, 0)), Voters: 3}
 	r.SharesKey, r.steady = r.oneIn(2), wrongly && !r.oneIn(3)

@@ -20,6 +20,7 @@ type history struct {
 	cut       kraft.Cut
 	// A history starts at most once in pause events, which grows while histories are short.
 	began, pause int64
+	voters       kraft.Set // those of the leader when it began
 }
 
 const (
@@ -115,9 +116,15 @@ func (s *Engine) keepHistory(n int) {
 		if s.Counts.WithHistory%condenseEvery == 0 {
 			kraft.Condense(&h.monitor.Ghost, s.replicas(n, r))
 		}
-	case r.Role == kraft.Leader && r.HighWatermark > r.EpochStart && events >= h.began+h.pause:
-		h.began, h.pause = events, max(h.pause, minPause)
-		s.resume(n)
+	case r.Role == kraft.Leader && r.HighWatermark > r.EpochStart:
+		voters := s.Step.Ctx.VoterSet(r)
+		if voters != h.voters { // the voter that kept ending the histories may have left
+			h.pause = min(h.pause, minPause)
+		}
+		if events >= h.began+h.pause {
+			h.began, h.pause, h.voters = events, max(h.pause, minPause), voters
+			s.resume(n)
+		}
 	}
 }
 
