@@ -1,7 +1,7 @@
 // Command ckbench measures the cost and benefit of checkpoints for databases of several sizes, and writes a
 // Markdown table and SVG plots:
 //
-//	go run ./bench/ckbench -out ../../docs/registry
+//	go run ./bench/ckbench -out bench/ckbench/results
 //
 // It uses the embedded journal and a directory of images, and flushes every write and image. The data comes from a
 // seed.
