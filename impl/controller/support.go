@@ -74,14 +74,14 @@ func unreadable(feature string, to int16) string {
 }
 
 // explainLegacyVersion rewords the refusal of a request for level 35. In a cluster that cannot have the private level
-// which replaces it, the operator may mean Kafka's level. If a node has that level, no other node is at fault.
+// which replaces it, the operator may mean Kafka's level. If a node has that level, the first remedy is a newer kraftd.
 func (c *Controller) explainLegacyVersion(refused *refusal) *refusal {
 	const asked, private = metadata.LegacyClusterIDVersion, metadata.ClusterIDVersion
 	available := !c.cfg.StableFeatures && c.unsupported(metadata.VersionFeature, int16(private)) == ""
 	if available || c.version().StoresClusterID() {
 		return refused
 	}
-	if !c.hasBrokerWith(asked) {
+	if !c.hasNodeWith(asked) {
 		message := strings.Replace(refused.message, fmt.Sprintf("version %d ", private), fmt.Sprintf("version %d ", asked), 1)
 		return &refusal{refused.code, message + " If you mean Kafka's level 35, this kraftd is too old as well."}
 	}
@@ -94,19 +94,29 @@ func (c *Controller) explainLegacyVersion(refused *refusal) *refusal {
 		asked, metadata.VersionFeature, asked, private, remedy)}
 }
 
-// hasBrokerWith reports whether a registered broker supports one of Kafka's levels of metadata.version.
-func (c *Controller) hasBrokerWith(level metadata.Version) bool {
+// hasNodeWith reports whether a registered broker or controller supports one of Kafka's levels of metadata.version.
+func (c *Controller) hasNodeWith(level metadata.Version) bool {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
-	supports := func(f records.BrokerFeature) bool {
-		return f.Name == metadata.VersionFeature && f.MaxSupportedVersion >= int16(level)
-	}
 	for _, b := range c.image.Brokers {
-		if slices.ContainsFunc(b.Features, supports) {
+		if listsLevel(b.Features, level) {
+			return true
+		}
+	}
+	for _, other := range c.image.Controllers {
+		if listsLevel(other.Features, level) {
 			return true
 		}
 	}
 	return false
+}
+
+// listsLevel reports whether the range of metadata.version in a registration reaches a level.
+func listsLevel[F records.BrokerFeature | records.ControllerFeature](all []F, level metadata.Version) bool {
+	return slices.ContainsFunc(all, func(listed F) bool {
+		f := records.BrokerFeature(listed)
+		return f.Name == metadata.VersionFeature && f.MaxSupportedVersion >= int16(level)
+	})
 }
 
 // unregisteredVoter names another voter whose levels are unknown because it has never registered, or returns "".

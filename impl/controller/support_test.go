@@ -113,7 +113,7 @@ func TestLevelsOfNewerKafka(t *testing.T) {
 	}
 }
 
-// Without a broker of a newer Kafka, the request may mean kraftd's own level, so the refusal keeps its reason.
+// Without a node of a newer Kafka, the request may mean kraftd's own level, so the refusal keeps its reason.
 func TestLevel35WithoutNewerKafka(t *testing.T) {
 	k := newCluster(t)
 	k.c.cfg.StableFeatures = true
@@ -125,4 +125,16 @@ func TestLevel35WithoutNewerKafka(t *testing.T) {
 	_, message = update(k.c, metadata.VersionFeature, 35, upgrade)
 	require.Contains(t, message, "Invalid update version 35 for feature metadata.version. Broker 4 supports levels 7 to 33.")
 	require.Contains(t, message, "kraftd is too old")
+}
+
+func TestLevel35WithNewerController(t *testing.T) {
+	k := newCluster(t)
+	q := asRegistered()
+	q.Features = []kmsg.ControllerRegistrationRequestFeature{
+		{Name: metadata.VersionFeature, MinSupportedVersion: 7, MaxSupportedVersion: 35},
+	}
+	require.Zero(t, register(t, k.c, q))
+	_, message := update(k.c, metadata.VersionFeature, 35, upgrade)
+	require.Contains(t, message, "This kraftd is too old for Kafka's 4.5-IV1")
+	require.NotContains(t, message, "Controller 3")
 }

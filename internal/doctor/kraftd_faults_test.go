@@ -144,10 +144,10 @@ func TestRefusalOfLevel35(t *testing.T) {
 		brokerLevel int16
 		want        string
 	}{
-		"newer broker":           {brokerLevel: 35, want: tooOld},
-		"newer broker, unstable": {brokerLevel: 35, unstable: true, want: tooOld},
-		"older broker":           {brokerLevel: 33, want: "node 4 is registered with an older release"},
-		"no broker":              {want: "are healthy"},
+		"newer broker":              {brokerLevel: 35, want: tooOld},
+		"newer broker and unstable": {brokerLevel: 35, unstable: true, want: tooOld},
+		"older broker":              {brokerLevel: 33, want: "node 4 is registered with an older release"},
+		"no broker":                 {want: "are healthy"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, text := outcome(t, examine(t, upgradeTo35(t, c.unstable, c.brokerLevel).files()))
