@@ -140,12 +140,20 @@ func TestDiskFailures(t *testing.T) {
 	mem := minBudget[loopState](t, 2)
 	for _, name := range []string{"parents-0", "parents-1", "frontier-0-a", "frontier-1-b"} {
 		t.Run("full disk/"+name, func(t *testing.T) {
-			_, err := Run(spec, Options{Workers: 2, Mem: mem, Dir: t.TempDir(), openFile: func(path string) (*os.File, error) {
+			open := func(path string) (*os.File, error) {
 				if filepath.Base(path) == name {
 					path = "/dev/full"
 				}
 				return os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o644)
-			}})
+			}
+			got, err := Run(spec, Options{Workers: 2, KeepGoing: true, Mem: mem, Dir: t.TempDir(), openFile: open})
+			// On a busy machine, one worker may get so little work that it never writes to its file. Such a run has lost nothing.
+			for attempt := 0; err == nil && attempt < 20; attempt++ {
+				want, plainErr := Run(spec, Options{Workers: 2, KeepGoing: true})
+				require.NoError(t, plainErr)
+				require.Equal(t, stableResult(want), stableResult(got))
+				got, err = Run(spec, Options{Workers: 2, KeepGoing: true, Mem: mem, Dir: t.TempDir(), openFile: open})
+			}
 			require.ErrorIs(t, err, syscall.ENOSPC)
 			assert.ErrorContains(t, err, "/dev/full")
 			var e *ModelError
