@@ -67,16 +67,20 @@ func (g *guard) compare(opened *openedDir, found dirIdentity) error {
 	return err
 }
 
-// watch checks the directory until done is closed.
+// watch schedules checks of the directory until done is closed. An idle node needs no goroutine between the checks. Each
+// check schedules the next, so they do not pile up on a disk that hangs.
 func (g *guard) watch(done <-chan struct{}) {
-	for g.failure.Load() == nil {
+	time.AfterFunc(watchInterval, func() {
 		select {
-		case <-time.After(watchInterval):
-			g.check() // after a shortage, the next check decides
 		case <-done:
 			return
+		default:
 		}
-	}
+		g.check() // after a shortage, the next check decides
+		if g.failure.Load() == nil {
+			g.watch(done)
+		}
+	})
 }
 
 // beginStart notes a directory that is not locked. A start may find it empty long before it locks it, and would not read a

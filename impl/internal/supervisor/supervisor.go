@@ -99,7 +99,7 @@ func (s *Supervisor) Start(ctx context.Context) error {
 	defer cancel()
 	defer context.AfterFunc(s.closing, cancel)()
 	for _, g := range s.guards {
-		go g.watch(s.done) // one each, since a disk may hang
+		g.watch(s.done) // one each, since a disk may hang
 	}
 	n, err := s.start(ctx, nil)
 	if err != nil {
