@@ -18,7 +18,6 @@ import (
 	"github.com/quorate/quorate/impl/image"
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/quorumstate"
-	"github.com/quorate/quorate/impl/recovery"
 	"github.com/quorate/quorate/internal/shared/bundle"
 	"github.com/quorate/quorate/kafka/records"
 	"github.com/quorate/quorate/traces/metadatalog"
@@ -136,7 +135,7 @@ func (c *cluster) surveyDirectories(files []bundle.File) error {
 	if len(dirs) == 0 {
 		return nil
 	}
-	s, err := recovery.NewSurvey(dirs, logDirs)
+	s, err := confirmedSurvey(dirs, logDirs)
 	c.survey = s
 	if err != nil || s.Metadata == nil || s.Metadata.Version() == 0 {
 		return err
