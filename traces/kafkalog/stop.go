@@ -190,7 +190,7 @@ func (n *node) addAppend(s *stop) {
 }
 
 // trimLast handles an event whose lines may be incomplete. If the event had no lasting effect, its message counts
-// as lost. Otherwise only the log end offset that it logged is compared.
+// as lost. Otherwise only the log end offset and the high watermark that it logged are compared.
 func (n *node) trimLast(s stop) {
 	i := slices.Index(n.events, s.last)
 	if i < 1 {
@@ -204,7 +204,11 @@ func (n *node) trimLast(s stop) {
 	voted := before.Has&restart.Has&event.HasVoted != 0 && restart.Voted != before.Voted
 	lasting := restart.Epoch != before.Epoch || restart.Leader != before.Leader || voted || e.at.log != 0 || e.at.hw != 0 || e.at.role != 0
 	e.Args.Park = e.Args.Park && before.Role == "Leader" && e.Recv.Epoch == before.Epoch && e.Recv.Offset <= before.LogEnd && e.Recv.LastEpoch == before.LastEpoch
-	e.State.Has &= event.HasLogEnd | event.HasLastEpoch
+	compared := event.HasLogEnd | event.HasLastEpoch
+	if e.at.hw != 0 { // a leader's commit implies its unlogged flush, and allows a snapshot
+		compared |= event.HasHighWatermark
+	}
+	e.State.Has &= compared
 	if e.at.log == 0 && (e.Recv.Bytes > 0 || e.Recv.Diverging != nil) {
 		e.State.Has = 0 // the log may have changed in memory
 	}

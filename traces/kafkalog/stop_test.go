@@ -78,3 +78,16 @@ func TestKilledBeforeLogging(t *testing.T) {
 	}
 	require.Equal(t, traces.Rejected, validate(t, nil, paths...).Verdict)
 }
+
+// The last event of a leader's process is a fetch that commits records. The leader then takes a snapshot of them, and is
+// killed. The log is that of TestImporter's seed 920342 on Kafka 3.9.0.
+func TestKilledAfterACommit(t *testing.T) {
+	lines := linesOf(t, "hosted/killed-after-commit")
+	requireAccepted(t, [][]string{lines}, "the unchanged log")
+
+	commit := find(t, lines, 0, "id=2]", "High watermark set to LogOffsetMetadata(offset=24")
+	lines[commit] = strings.Replace(lines[commit], "offset=24", "offset=25", 1)
+	res := validate(t, nil, write(t, "edited.log", lines))
+	require.Equal(t, traces.Rejected, res.Verdict)
+	require.Equal(t, "state.hw", res.Rejection.Differences[0].Field)
+}
