@@ -73,7 +73,7 @@ func (n *Node) mayCheckpoint() bool {
 
 // checkpoint implements Snapshot for a machine on disk.
 func (n *Node) checkpoint() (func(emit func([]byte) error) error, error) {
-	if _, err := n.syncMachine(); err != nil {
+	if _, err := n.syncMachine(fileSystem(&n.cfg)); err != nil {
 		return nil, err
 	}
 	n.checkpoints.behind = 0
@@ -84,13 +84,13 @@ func (n *Node) checkpoint() (func(emit func([]byte) error) error, error) {
 func (n *Node) resultsFrom() int64 { return max(0, int64(n.node.State().Snapshot.End)) }
 
 // syncMachine makes the machine durable, and deletes the staged states that it has reached.
-func (n *Node) syncMachine() (index int64, err error) {
+func (n *Node) syncMachine(fsys fs.FS) (index int64, err error) {
 	// Another node may fetch any checkpoint in the log, and then needs the results from there on.
 	index, err = n.machine.Sync(int64(n.node.State().LogStart))
 	if err != nil {
 		return 0, err
 	}
-	fsys, dir := fileSystem(&n.cfg), path.Join(n.cfg.Dir, stateDir)
+	dir := path.Join(n.cfg.Dir, stateDir)
 	ids, err := listStaged(fsys, dir)
 	for _, id := range ids {
 		if id.End <= index {
@@ -162,9 +162,13 @@ func (n *Node) loadOnDisk(r node.SnapshotReader, records func(func([]byte) error
 		n.machine.Index(), need)
 }
 
+// waitingFS returns a file system that waits during a shortage of descriptors or space. Load needs it, because its failure stops
+// the node. A checkpoint does not use it: that is retried later, and should not block commands meanwhile.
+func (n *Node) waitingFS() fs.FS { return n.node.now().FS() }
+
 // restoreStaged restores the machine from a staged state that suits a checkpoint, if there is one.
 func (n *Node) restoreStaged(need, end int64) error {
-	staged, err := n.openStaged(need, end)
+	staged, err := n.openStaged(n.waitingFS(), need, end)
 	if staged == nil {
 		return err
 	}
@@ -172,7 +176,7 @@ func (n *Node) restoreStaged(need, end int64) error {
 	if err := n.machine.Import(staged.ID().End, n.untilStopped(staged)); err != nil {
 		return err
 	}
-	_, err = n.syncMachine()
+	_, err = n.syncMachine(n.waitingFS())
 	return err
 }
 
@@ -199,8 +203,8 @@ func listStaged(fsys fs.FS, dir string) ([]snapshot.ID, error) {
 
 // openStaged returns a staged state that suits a checkpoint, or nil. The checkpoint needs an index, and ends at an
 // offset.
-func (n *Node) openStaged(need, end int64) (*snapshot.Reader, error) {
-	fsys, dir := fileSystem(&n.cfg), path.Join(n.cfg.Dir, stateDir)
+func (n *Node) openStaged(fsys fs.FS, need, end int64) (*snapshot.Reader, error) {
+	dir := path.Join(n.cfg.Dir, stateDir)
 	ids, err := listStaged(fsys, dir)
 	for _, id := range ids {
 		if id.End < need {

@@ -35,7 +35,7 @@ func (n *Node) stageFromLeader(ctx context.Context, r node.SnapshotReader, need 
 	from := n.node.LeaderAddr()
 	n.pulling.Lock() // a new leader may offer its checkpoint during a transfer
 	defer n.pulling.Unlock()
-	if staged, err := n.openStaged(need, r.ID().End); staged != nil || err != nil {
+	if staged, err := n.openStaged(fileSystem(&n.cfg), need, r.ID().End); staged != nil || err != nil {
 		if err == nil {
 			err = staged.Close()
 		}
@@ -50,7 +50,7 @@ func (n *Node) stageFromLeader(ctx context.Context, r node.SnapshotReader, need 
 // syncWithin is syncMachine for a caller that must not wait for a stuck machine.
 func (n *Node) syncWithin(ctx context.Context) error {
 	done := make(chan error, 1)
-	go func() { _, err := n.syncMachine(); done <- err }()
+	go func() { _, err := n.syncMachine(fileSystem(&n.cfg)); done <- err }()
 	select {
 	case err := <-done:
 		return err

@@ -45,11 +45,11 @@ func (n *Node) endRewind() error {
 	if n.lacksResultsBelow.Load() == 0 {
 		return nil
 	}
-	if _, err := n.syncMachine(); err != nil {
+	if _, err := n.syncMachine(n.waitingFS()); err != nil {
 		return err
 	}
 	n.lacksResultsBelow.Store(0)
-	if err := fileSystem(&n.cfg).Remove(n.resultsFromPath()); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := n.waitingFS().Remove(n.resultsFromPath()); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return nil
