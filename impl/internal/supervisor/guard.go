@@ -5,16 +5,12 @@ import (
 	"fmt"
 	"slices"
 	"sync/atomic"
-	"time"
 
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/internal/shared/host"
 )
-
-// watchInterval is the time between the checks of a node that uses no path.
-const watchInterval = time.Second
 
 // guard stops the node if the path of one of its directories no longer leads to its lock, but to another formatted
 // directory, as after a late mount. The repair would take that directory for damage, and overwrite it.
@@ -65,22 +61,6 @@ func (g *guard) compare(opened *openedDir, found dirIdentity) error {
 	g.failure.CompareAndSwap(nil, &err)
 	g.stop(err)
 	return err
-}
-
-// watch schedules checks of the directory until done is closed. An idle node needs no goroutine between the checks. Each
-// check schedules the next, so they do not pile up on a disk that hangs.
-func (g *guard) watch(done <-chan struct{}) {
-	time.AfterFunc(watchInterval, func() {
-		select {
-		case <-done:
-			return
-		default:
-		}
-		g.check() // after a shortage, the next check decides
-		if g.failure.Load() == nil {
-			g.watch(done)
-		}
-	})
 }
 
 // beginStart notes a directory that is not locked. A start may find it empty long before it locks it, and would not read a

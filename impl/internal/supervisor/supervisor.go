@@ -57,10 +57,11 @@ const shortageRetry = time.Second
 
 // Supervisor runs one node after the other. Its exported methods are safe for concurrent use.
 type Supervisor struct {
-	program Program
-	log     *slog.Logger
-	held    *holdings
-	guards  guards
+	program  Program
+	log      *slog.Logger
+	held     *holdings
+	guards   guards
+	watchers []*watcher
 
 	// closing ends when the user stops the node, and done when no further node will start.
 	closing context.Context
@@ -99,7 +100,7 @@ func (s *Supervisor) Start(ctx context.Context) error {
 	defer cancel()
 	defer context.AfterFunc(s.closing, cancel)()
 	for _, g := range s.guards {
-		g.watch(s.done) // one each, since a disk may hang
+		s.watchers = append(s.watchers, watch(g)) // one each, since a disk may hang
 	}
 	n, err := s.start(ctx, nil)
 	if err != nil {
@@ -238,6 +239,9 @@ func (s *Supervisor) finish(err error) {
 	}
 	s.closeStandby()
 	s.held.release()
+	for _, w := range s.watchers {
+		w.stop()
+	}
 	s.err = cmp.Or(s.guards.failure(), err) // any other error is then a consequence
 	close(s.done)
 }
