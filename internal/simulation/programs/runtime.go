@@ -9,6 +9,16 @@ var runtimeEdits = []struct{ file, old, new string }{
 	{"runtime/rand.go", "c := &mp.chacha8\n", "c := &mp.chacha8\n\tif getg().bubble != nil { c = &simulated }\n"},
 	{"runtime/select.go", "cheaprandn(", "randn("},
 	{"runtime/time.go", "t.rand = cheaprand()", "t.rand = rand32()"},
+	// So do keys and signatures, which ignore crypto/rand.Reader. The length of a signature varies, and with it the time of a
+	// TLS handshake on a throttled link.
+	{"crypto/internal/sysrand/rand.go", "import (\n", "import (\n\t\"internal/synctest\"\n\t\"math/rand/v2\"\n"},
+	{"crypto/internal/sysrand/rand.go", "func Read(b []byte) {", `func Read(b []byte) {
+		if synctest.IsInBubble() {
+			for i := range b {
+				b[i] = byte(rand.Uint32())
+			}
+			return
+		}`},
 	// A context cancels its children in the order of their creation, instead of one that depends on their addresses.
 	{"context/context.go", "import (\n", "import (\n\t\"maps\"\n\t\"slices\"\n"},
 	{"context/context.go", "children map[canceler]struct{}", "created int\n\tchildren map[canceler]int"},
