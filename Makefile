@@ -18,7 +18,7 @@ build: ## Build the commands into bin/
 SMOKE ?= Overview|Fetch|Commit/memory|Commit/disk|Commit/replicated/flush=3ms/writers
 
 # brief prints one line for a step, or all its output with DETAILS=1. both runs two commands at once.
-check: first-checker ## Check models, bugs, and fresh and stored runs, and smoke-test the benchmarks: 3 to 7 minutes
+check: first-checker ## Check models, bugs, and fresh and stored runs, and smoke-test the benchmarks
 	@mkdir -p out
 	@echo 'While the programs compile, the checker tries every order of events in two elections among three nodes.'
 	@$(call both,$(MAKE) -s build,$(first_verdict) bin/first/kraft check -model election)

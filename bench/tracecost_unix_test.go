@@ -30,7 +30,7 @@ import (
 // equally; they swap roles halfway. It prints the mean difference over pairs of turns, in percent of the mean cost
 // without a trace, with its 95 % confidence interval.
 func BenchmarkTraceCost(b *testing.B) {
-	slog.SetLogLoggerLevel(slog.LevelWarn)
+	slog.SetLogLoggerLevel(slog.LevelError) // each new voter warns of its empty log
 	defer slog.SetLogLoggerLevel(slog.LevelInfo)
 	for _, load := range []costLoad{
 		{"clients", costClients, costAppends}, {"callers", costClients, costAppends}, {"callers", 1, costAppends / 8},

@@ -135,6 +135,8 @@ func available(all []contender, only string) []contender {
 			run = append(run, c)
 		case c.name == quorate:
 			fatal("%s not found: run make build", c.needs[0])
+		case c.name == stateright().name:
+			fmt.Printf("%s, %d workers: SKIPPED: no %s (run cargo install stateright --example 2pc)\n", c.name, c.workers, missing[0])
 		default:
 			fmt.Printf("%s, %d workers: SKIPPED: no %s (-install installs spin, rumur and gcc)\n", c.name, c.workers, strings.Join(missing, ", "))
 		}

@@ -25,7 +25,7 @@ func newTraceHard() *cobra.Command {
 	var everywhere, each bool
 	cmd := &cobra.Command{
 		Use:    "hard",
-		Hidden: true, // for validator development: see docs/benchmarks.md
+		Hidden: true, // for validator development: see bench/README.md
 		Short:  "Benchmark the validator on short, sparsely recorded runs",
 		Long: fmt.Sprintf(`Time the validator on short, sparsely recorded runs.
 

@@ -10,7 +10,7 @@ quorums: ## Compare commits and reads with dragonboat and etcd's raft (QUORUMFLA
 	cd bench/quorums && go run -tags dragonboat,etcdwal . $(QUORUMFLAGS)
 
 # Each figure is measured together with a peer or a baseline, so that machines can be compared.
-figures: build ## Rerun the measurements of docs/benchmarks.md, in half an hour (TLA2TOOLS=jar adds TLC)
+figures: build ## Measure the checker, the validator, recording and commits, in half an hour or more (TLA2TOOLS=jar adds TLC)
 	go run ./bench/peers -jar "$(TLA2TOOLS)" $(PEERFLAGS)
 	if [ -n "$(TLA2TOOLS)" ]; then go run ./bench/tla -jar "$(TLA2TOOLS)" -models prevote-exchanges,flush,upgrade; fi
 	rm -rf out/million

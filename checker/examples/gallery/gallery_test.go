@@ -126,6 +126,7 @@ func BenchmarkGallery(b *testing.B) {
 				r, err := p.check(p.configure(n, ""))
 				require.NoError(b, err, "%s", r)
 				require.EqualValues(b, p.states[n], r.Safety.Distinct)
+				b.ReportMetric(float64(r.Safety.Distinct), "states")
 				b.ReportMetric(r.Safety.CheckSeconds, "checks-s")
 			}
 		})

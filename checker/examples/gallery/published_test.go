@@ -29,6 +29,7 @@ func BenchmarkPublished(b *testing.B) {
 				r, err := p.check(nil)
 				require.NoError(b, err, "%s", r)
 				require.EqualValues(b, p.states, r.Safety.Distinct)
+				b.ReportMetric(float64(r.Safety.Distinct), "states")
 			}
 		})
 	}
