@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -25,6 +26,8 @@ type Survey struct {
 	// because of the metadata, and Missing those that a directory should have as an in-sync replica.
 	Partitions     int
 	Stray, Missing []Misplaced
+	// Compared lists the log directories that were compared with the metadata: those with partitions and a readable meta.properties.
+	Compared []string
 }
 
 // Misplaced describes the partitions by which a log directory differs from the metadata.
@@ -67,6 +70,7 @@ func newSurvey(fsys fs.FS, copies, logDirs []string) (*Survey, error) {
 		}
 	}
 	s.Partitions = len(c.partitions)
+	s.Compared = slices.Sorted(maps.Keys(owners))
 	s.compareDisks(c, best, owners)
 	if len(s.Stray)+len(s.Missing) > 0 {
 		// A broker whose own copy lags has not applied the latest changes. Replaying all copies is slow.

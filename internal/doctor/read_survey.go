@@ -18,17 +18,16 @@ func confirmedSurvey(copies, logDirs []string) (*recovery.Survey, error) {
 		return first, err
 	}
 	time.Sleep(applyDelay)
-	second, err := recovery.NewSurvey(copies, logDirs)
-	comparedAgain := err == nil && second.Metadata != nil
-	if comparedAgain { // otherwise the first reading stands
-		first.Stray = misplacedInBoth(first.Stray, second.Stray)
-		first.Missing = misplacedInBoth(first.Missing, second.Missing)
+	if second, err := recovery.NewSurvey(copies, logDirs); err == nil { // otherwise the first reading stands
+		first.Stray = stillMisplaced(first.Stray, second.Stray, second.Compared)
+		first.Missing = stillMisplaced(first.Missing, second.Missing, second.Compared)
 	}
 	return first, nil
 }
 
-// misplacedInBoth returns the partitions that both lists have for the same directory. It modifies the first list.
-func misplacedInBoth(first, second []recovery.Misplaced) (both []recovery.Misplaced) {
+// stillMisplaced returns the partitions of the first list that the second has too, or whose directory was not compared again.
+// It modifies the first list.
+func stillMisplaced(first, second []recovery.Misplaced, comparedAgain []string) (kept []recovery.Misplaced) {
 	type replica struct{ dir, partition string }
 	confirmed := map[replica]bool{}
 	for _, m := range second {
@@ -37,10 +36,12 @@ func misplacedInBoth(first, second []recovery.Misplaced) (both []recovery.Mispla
 		}
 	}
 	for _, m := range first {
-		m.Partitions = slices.DeleteFunc(m.Partitions, func(name string) bool { return !confirmed[replica{m.Dir, name}] })
+		if slices.Contains(comparedAgain, m.Dir) {
+			m.Partitions = slices.DeleteFunc(m.Partitions, func(name string) bool { return !confirmed[replica{m.Dir, name}] })
+		}
 		if len(m.Partitions) > 0 {
-			both = append(both, m)
+			kept = append(kept, m)
 		}
 	}
-	return both
+	return kept
 }

@@ -44,6 +44,7 @@ func TestTopicsChangeWhileDirectoriesAreRead(t *testing.T) {
 	deletes := func(dir string) error {
 		return os.Rename(filepath.Join(dir, "d4/t-0"), filepath.Join(dir, "d4/t-0.0f-delete"))
 	}
+	losesIdentity := func(dir string) error { return os.Remove(filepath.Join(dir, "d4/meta.properties")) }
 	idles := func(string) error { return nil }
 
 	for name, c := range map[string]struct {
@@ -53,6 +54,7 @@ func TestTopicsChangeWhileDirectoriesAreRead(t *testing.T) {
 	}{
 		"a partition is created":    {topicCreated, creates, "healthy"},
 		"a partition stays missing": {topicCreated, idles, "lost-partition [4]"},
+		"the second reading fails":  {topicCreated, losesIdentity, "lost-partition [4]"},
 		"a partition is deleted":    {topicDeleted, deletes, "healthy"},
 		"another partition stays":   {twoStrays, deletes, "stray-partition [4]"},
 	} {
