@@ -28,7 +28,8 @@ func pairInOrder(order []content, got map[content][]*request, sent map[content][
 	var ambiguous []content
 	for _, c := range order {
 		answered := slices.DeleteFunc(slices.Clone(sent[c]), func(s *sentRequest) bool { return !s.answered })
-		if len(answered) != len(got[c]) {
+		// The counts can agree by chance, if one response was lost and another was sent after the receiver's log ends.
+		if !slices.EqualFunc(answered, got[c], responsesAgree) {
 			ambiguous = append(ambiguous, c)
 			continue
 		}
@@ -46,6 +47,11 @@ func pairInOrder(order []content, got map[content][]*request, sent map[content][
 	return skews
 }
 
+// responsesAgree reports whether s has got the response that was sent for r, as far as both were logged.
+func responsesAgree(s *sentRequest, r *request) bool {
+	return !s.answered || !r.done || r.answeredBy(s.answer)
+}
+
 // estimate returns zero skew if the bounds allow it. Otherwise it widens the bounds by the resolution of
 // timestamps. The bounds are reversed if the clocks drifted.
 func (k skew) estimate() skew {
@@ -61,7 +67,7 @@ const (
 	costFailed  = 1    // the request arrived, although its sender got a network error
 	costTime    = 10   // the request arrived before it was sent, or after its response was received
 	costMissing = 1000 // a request arrived but was never sent, or was answered but never arrived
-	costAnother = 1000 // the received response is not the one that was sent
+	costAnother = 1500 // the received response is not the one that was sent, which not even the end of a log explains
 )
 
 // window is the maximum number of requests that are aligned at once. Alignment takes quadratic time, and an idle
@@ -84,7 +90,7 @@ func (k skew) align(received []*request, sent []*sentRequest) {
 // cost returns the cost of pairing s with r.
 func (k skew) cost(s *sentRequest, r *request) int {
 	switch {
-	case s.answered && r.done && !r.answeredBy(s.answer):
+	case !responsesAgree(s, r):
 		return costAnother
 	case s.answered && !r.done: // only a process that was killed sends a response without logging it
 		return costTime

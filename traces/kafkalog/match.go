@@ -21,7 +21,7 @@ func (e *envelope) content(from, to int32) content {
 // match pairs each received request with a sent request, and gives the events of the request and its response the
 // same connection and correlation id. In Kafka's simulation, both sides log the same correlation id. Otherwise
 // requests with equal content are paired in order. If a node received exactly as many requests as the sender got
-// responses, there is only one pairing. If not, timestamps decide which of the unanswered requests arrived.
+// responses, and those agree, there is only one pairing. If not, timestamps decide which of the unanswered requests arrived.
 // Timestamps never decide the order of events, and [repair] corrects pairs that contradict that order.
 //
 // It returns an error for each position at which the rest of a log is ignored.

@@ -91,3 +91,12 @@ func TestKilledAfterACommit(t *testing.T) {
 	require.Equal(t, traces.Rejected, res.Verdict)
 	require.Equal(t, "state.hw", res.Rejection.Differences[0].Field)
 }
+
+// Node 3 is killed during a fetch, and repeats it after its restart. The leader's log ends between the two, so it has as many
+// of these requests as node 3 has responses.
+func TestLogEndsBetweenEqualRequests(t *testing.T) {
+	for run, leaderLines := range map[string]int{"kafka-3.7.2": 182, "kafka-4.4.0-formatted": 281} {
+		logs := [][]string{linesOf(t, run+"-1")[:leaderLines], linesOf(t, run+"-2"), linesOf(t, run+"-3")}
+		require.NotEmpty(t, requireAccepted(t, logs, run).LeftOut)
+	}
+}
