@@ -67,7 +67,9 @@ const (
 	costFailed  = 1    // the request arrived, although its sender got a network error
 	costTime    = 10   // the request arrived before it was sent, or after its response was received
 	costMissing = 1000 // a request arrived but was never sent, or was answered but never arrived
-	costAnother = 1500 // the received response is not the one that was sent, which not even the end of a log explains
+	// costAnother applies if the received response is not the one that was sent. It is cheaper to assume that the request
+	// arrived after its receiver's log ends, but only if the timestamps agree with that.
+	costAnother = costMissing + costTime/2
 )
 
 // window is the maximum number of requests that are aligned at once. Alignment takes quadratic time, and an idle

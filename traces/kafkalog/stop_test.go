@@ -100,3 +100,14 @@ func TestLogEndsBetweenEqualRequests(t *testing.T) {
 		require.NotEmpty(t, requireAccepted(t, logs, run).LeftOut)
 	}
 }
+
+// Pairing the request with an equal one from after the end of the log would leave its wrong response unchecked.
+func TestWrongResponseAtTheEndOfALog(t *testing.T) {
+	const last = 151
+	logs := releasedLogs(t)
+	leader := logs[0][:last]
+	leader[last-1] = strings.Replace(leader[last-1], "highWatermark=", "highWatermark=99", 1)
+	res := validate(t, nil, write(t, "1.log", leader), write(t, "2.log", logs[1]), write(t, "3.log", logs[2]))
+	require.Equal(t, traces.Rejected, res.Verdict)
+	require.EqualValues(t, last, res.Rejection.Line)
+}
