@@ -1,13 +1,14 @@
 package outages
 
 import (
-	"context"
 	"io"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/quorate/quorate/internal/simulation/simcluster/controllers"
 	"github.com/quorate/quorate/internal/simulation/simhost"
 )
 
@@ -15,13 +16,7 @@ import (
 func TestUpdateFeaturesAtALeaderThatCannotConnect(t *testing.T) {
 	var response kmsg.Response
 	updatesFeatures := func(r *run, _ *member) {
-		ctx, cancel := context.WithTimeout(r.ctx, deadline)
-		defer cancel()
-		response, _ = r.program.(*controllers).ask(ctx, func() kmsg.Request {
-			q := kmsg.NewPtrUpdateFeaturesRequest()
-			q.FeatureUpdates = []kmsg.UpdateFeaturesRequestFeatureUpdate{{Feature: "group.version", MaxVersionLevel: 1, UpgradeType: 1}}
-			return q
-		})
+		response, _ = r.kraftd.AskAll(deadline, func() kmsg.Request { return controllers.RaiseFeature("group.version", 1, time.Minute) })
 	}
 	var scenarios table
 	scenarios.add("kraftd/3/near/trial", atLeader(outgoing(simhost.NoRoute), updatesFeatures))

@@ -42,7 +42,7 @@ func (g graph) fault(f simhost.Filter) fault {
 	return func(r *run, _ *member) {
 		voters := append([]*member{r.leader}, r.followers...)
 		for _, l := range g {
-			voters[l.from].SetFilter(voters[l.to].Computer, f)
+			voters[l.from].Computer.SetFilter(voters[l.to].Computer, f)
 		}
 	}
 }

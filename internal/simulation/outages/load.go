@@ -2,26 +2,18 @@ package outages
 
 import (
 	"cmp"
-	"context"
-	"math/rand/v2"
-	"sync"
-	"sync/atomic"
+	"errors"
+	"slices"
 	"time"
 
 	"github.com/quorate/quorate/impl/replicated"
+	"github.com/quorate/quorate/internal/simulation/simcluster"
+	"github.com/quorate/quorate/internal/simulation/simcluster/embedded"
 )
 
-// method is a method of an embedded node.
-type method string
+type method = embedded.Method
 
-const (
-	apply      method = "apply"
-	submit     method = "submit"
-	query      method = "query"
-	queryStale method = "stale"
-)
-
-func (m method) writes() bool { return m == apply || m == submit }
+const apply, submit, query, queryStale = embedded.Apply, embedded.Submit, embedded.Query, embedded.QueryStale
 
 // place is a node, by its role at the start.
 type place string
@@ -53,91 +45,89 @@ type callers struct {
 func load(lasts time.Duration, f fault, all ...callers) func(*run) {
 	return func(r *run) {
 		r.begin()
-		e := r.program.(*embedded)
-		var calls sync.WaitGroup
+		l := &loadRun{run: r, end: r.began.Add(lasts)}
+		r.measures[BrokenPromises] = 1 // until the load has ended without a failure
 		for _, c := range all {
-			g := generator{c, e, r.leader, rand.New(rand.NewPCG(r.random.Uint64(), 0)), &calls}
-			if c.at == theFollower {
-				g.member = r.followers[0]
-			}
-			calls.Go(func() { g.runUntil(r.began.Add(lasts)) })
+			l.start(func() { l.generate(c) })
 		}
 		f(r, r.leader)
-		calls.Wait()
+		r.AwaitThat("the calls of the load return", 10*ms, time.Hour, func() bool { return l.running == 0 })
 		r.awaitReady(r.leader) // the commands that have failed may still run
-		r.must(e.journal.measure(r.measures, r.log))
+		l.measure()
 	}
 }
 
-// generator makes the calls of some callers.
-type generator struct {
-	callers
-	program *embedded
-	member  *member
-	random  *rand.Rand
-	calls   *sync.WaitGroup
+// loadRun makes the calls of a load, and counts their outcomes.
+type loadRun struct {
+	*run
+	end                    time.Time
+	running                int // goroutines
+	calls, failed, unknown int
+	latencies              []time.Duration
 }
 
-func (g generator) runUntil(end time.Time) {
-	for time.Sleep(g.from); time.Now().Before(end); {
-		if n := g.program.nodes[g.member.id].Load(); n != nil {
-			for range max(1, g.burst) {
-				g.start(n)
-			}
-		}
-		if g.perSecond == 0 {
-			return
-		}
-		pause := time.Duration(g.random.ExpFloat64() / g.perSecond * float64(time.Second))
-		time.Sleep(min(pause, time.Until(end)))
-	}
-}
-
-func (g generator) start(n *replicated.Node) {
-	timeout := cmp.Or(g.timeout, deadline)
-	if g.isErratic {
-		timeout >>= g.random.IntN(8)
-	}
-	limited, cancel := context.WithTimeout(context.Background(), timeout)
-	j := &g.program.journal
-	c := &loadCall{callers: &g.callers, node: n, ctx: pooledContext{Context: limited}}
-
-	j.submitting.Lock()
-	defer j.submitting.Unlock()
-	data := order{j.begin(c), g.cost, g.resultBytes}.encode(g.bytes)
-	var await func() ([]byte, error)
-	switch g.method {
-	case submit:
-		await = n.Submit(&c.ctx, data).Result
-	case apply:
-		await = func() ([]byte, error) { return n.Apply(&c.ctx, data) }
-	case query:
-		await = func() ([]byte, error) { return n.Query(&c.ctx, data) }
-	case queryStale:
-		await = func() ([]byte, error) { return n.QueryStale(data) }
-	}
-	g.calls.Go(func() {
-		defer cancel()
-		result, err := await()
-		c.ctx.isReturned.Store(true)
-		j.end(c, result, err)
+func (l *loadRun) start(f func()) {
+	l.running++
+	l.Go(func() {
+		f()
+		l.running--
 	})
 }
 
-// pooledContext notices a use after its call. By then, some web frameworks have given a context to another request.
-type pooledContext struct {
-	context.Context
-	isReturned, wasUsedLate atomic.Bool
-}
-
-func (c *pooledContext) use() context.Context {
-	if c.isReturned.Load() {
-		c.wasUsedLate.Store(true)
+func (l *loadRun) generate(c callers) {
+	random, at := l.Random.Fork(), l.leader
+	if c.at == theFollower {
+		at = l.followers[0]
 	}
-	return c.Context
+	for l.Sleep(c.from); time.Now().Before(l.end); {
+		burst := make([]embedded.Request, max(1, c.burst))
+		for i := range burst {
+			burst[i] = embedded.Request{
+				Method: c.method, Input: l.library.Command(random, c.bytes), Timeout: cmp.Or(c.timeout, deadline),
+				Cost: c.cost, ResultBytes: c.resultBytes,
+			}
+			if c.isErratic {
+				burst[i].Timeout >>= random.IntN(8)
+			}
+		}
+		l.start(func() { l.count(c, l.library.Perform(at, burst...)) })
+		if c.perSecond == 0 {
+			return
+		}
+		pause := time.Duration(random.ExpFloat64() / c.perSecond * float64(time.Second))
+		l.Sleep(min(pause, time.Until(l.end)))
+	}
 }
 
-func (c *pooledContext) Deadline() (time.Time, bool) { return c.use().Deadline() }
-func (c *pooledContext) Done() <-chan struct{}       { return c.use().Done() }
-func (c *pooledContext) Err() error                  { return c.use().Err() }
-func (c *pooledContext) Value(key any) any           { return c.use().Value(key) }
+func (l *loadRun) count(c callers, outcomes []embedded.Outcome) {
+	for _, out := range outcomes {
+		if errors.Is(out.Err, simcluster.ErrDown) {
+			continue
+		}
+		l.calls++
+		if errors.Is(out.Err, replicated.ErrUnknown) {
+			l.unknown++
+		}
+		if c.isBackground {
+			continue
+		}
+		l.latencies = append(l.latencies, out.Took)
+		if out.Err != nil {
+			l.failed++
+		}
+	}
+}
+
+// measure adds the figures of the load, whose calls have all returned.
+func (l *loadRun) measure() {
+	if len(l.latencies) == 0 {
+		l.Must(errors.New("the load has made no call"))
+		return
+	}
+	l.Logf("checked %d calls", l.calls)
+	slices.Sort(l.latencies)
+	l.measures[LoadLatency] = milliseconds(l.latencies[len(l.latencies)*9/10])
+	l.measures[LoadFailed] = percent(l.failed, len(l.latencies))
+	l.measures[LoadUnknown] = percent(l.unknown, l.calls)
+	l.measures[BrokenPromises] = 0
+}

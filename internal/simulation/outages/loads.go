@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/quorate/quorate/internal/simulation/simcluster"
 	"github.com/quorate/quorate/internal/simulation/simhost"
 )
 
@@ -20,7 +21,7 @@ func (t *table) addLoads() {
 		for _, at := range []place{theLeader, theFollower} {
 			rows := loadRows{t, m, at}
 			rows.addMixedCallers()
-			if m.writes() {
+			if m.Writes() {
 				rows.addTransfers()
 				rows.addCostlyCommands()
 			}
@@ -66,7 +67,7 @@ func (l loadRows) addMixedCallers() {
 	if l.at == theFollower {
 		l.add("mixed-deadlines-slow-disk", load(4*second, favourite(flushesTake(300*ms)), patient, impatient))
 	}
-	l.add("election", load(5*second, cutOffFor(4*second), patient))
+	l.add("election", load(5*second, during(4*second, simcluster.Isolate), patient))
 
 	reports := callers{method: query, at: l.at, perSecond: 1, cost: 5 * second, timeout: time.Minute, isBackground: true}
 	l.add("long-queries", load(100*second, healthy, l.own(callers{perSecond: 2, timeout: second}), reports), hasReports)
@@ -103,11 +104,7 @@ func (l loadRows) addTransfers() {
 	if l.at != theFollower {
 		return
 	}
-	forgotten := favourite(func(r *run, m *member) {
-		time.Sleep(100 * ms)
-		outgoing(simhost.Drop)(r, m)
-		outgoing(simhost.Accept)(r, m)
-	})
+	forgotten := favourite(inTurn(pause(100*ms), during(0, simcluster.Outgoing(simhost.Drop))))
 	l.add("10mbit-dead-connection", job(forgotten, callers{bytes: megabyte}), megabits(10))
 
 	abandoned := l.own(callers{bytes: megabyte, timeout: second, isBackground: true})

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"slices"
 	"time"
+
+	"github.com/quorate/quorate/internal/simulation/simcluster"
 )
 
 // Measure names a figure of a run. Less is better for each.
@@ -33,7 +35,7 @@ const (
 	LoadLatency Measure = "load-latency"
 	// LoadUnknown is the percentage that have ended with ErrUnknown. It includes the calls in the background.
 	LoadUnknown Measure = "load-unknown"
-	// BrokenPromises is the number of a load's calls that contradict docs/embedding.md. The log describes them.
+	// BrokenPromises is 1 if a call contradicts docs/embedding.md. That ends the run, whose failure describes it.
 	BrokenPromises Measure = "broken-promises"
 )
 
@@ -56,27 +58,23 @@ func (r *run) measure() {
 	epoch, _ := r.election()
 	r.measures[Elections] = epoch - r.epoch
 	if r.needsElection && epoch == r.epoch {
-		r.must(errors.New("the fault has caused no election"))
+		r.Must(errors.New("the fault has caused no election"))
 	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	all := history{r.calls, r.began, time.Now()}
+	all := history{r.callers.Calls, r.began, time.Now()}
 	r.measures[Failed] = all.percentFailed()
-	timed := all.where(func(c *call) bool { return r.isTimed(c.entrance) })
-	for k, measure := range map[kind]Measure{write: NoWrite, read: NoRead} {
+	timed := all.where(func(c *call) bool { return !slices.Contains(r.untimed, r.Node(c.Entrance)) })
+	for k, measure := range map[simcluster.CallKind]Measure{write: NoWrite, read: NoRead} {
 		if slices.Contains(r.kinds, k) {
-			longest, _ := timed.where(func(c *call) bool { return c.kind == k }).outages()
+			longest, _ := timed.where(func(c *call) bool { return c.Kind == k }).outages()
 			r.measures[measure] = milliseconds(longest)
 		}
 	}
 	if slices.Contains(r.kinds, refusal) {
-		r.measures[Recovery] = milliseconds(all.recovery(r.program.entrances()))
+		r.measures[Recovery] = milliseconds(all.recovery(r.callers.Service.Entrances()))
 	}
 }
 
-func (r *run) isTimed(entrance int) bool {
-	return r.program.entrances() == 1 || !slices.Contains(r.untimed, r.members[entrance])
-}
+type call = simcluster.Call
 
 // history holds calls in the order in which they began, and the interval that is measured.
 type history struct {
@@ -98,12 +96,12 @@ func (h history) outages() (longest, over time.Duration) {
 			over = until.Sub(h.from)
 		}
 	}
-	successes := h.where(func(c *call) bool { return c.succeeded() && c.ended.After(h.from) }).calls
-	slices.SortFunc(successes, func(a, b *call) int { return a.ended.Compare(b.ended) })
+	successes := h.where(func(c *call) bool { return c.Succeeded() && c.Ended.After(h.from) }).calls
+	slices.SortFunc(successes, func(a, b *call) int { return a.Ended.Compare(b.Ended) })
 	previous := h.from
 	for _, success := range successes {
-		note(h.waitingSince(success, previous), success.ended)
-		previous = success.ended
+		note(h.waitingSince(success, previous), success.Ended)
+		previous = success.Ended
 	}
 	if h.to.Sub(previous) >= noticeable { // the outage outlasts the run
 		note(previous, h.to)
@@ -115,10 +113,10 @@ func (h history) outages() (longest, over time.Duration) {
 // were then idle for longer than a busy client is.
 func (h history) waitingSince(success *call, previous time.Time) time.Time {
 	first := slices.IndexFunc(h.calls, func(c *call) bool {
-		outlastsPrevious := c.ended.IsZero() || c.ended.After(previous)
-		return c == success || c.entrance == success.entrance && outlastsPrevious
+		outlastsPrevious := c.Ended.IsZero() || c.Ended.After(previous)
+		return c == success || c.Entrance == success.Entrance && outlastsPrevious
 	})
-	asked := h.calls[first].began
+	asked := h.calls[first].Began
 	wasIdle := asked.Sub(previous) > busyPause && asked.Sub(previous) <= period
 	if wasIdle {
 		return asked
@@ -127,25 +125,25 @@ func (h history) waitingSince(success *call, previous time.Time) time.Time {
 }
 
 // recovery returns [Recovery].
-func (h history) recovery(entrances int) time.Duration {
-	recovered := make([]time.Duration, entrances)
-	for entrance := range recovered {
-		for _, k := range []kind{write, read, refusal} {
-			_, over := h.where(func(c *call) bool { return c.entrance == entrance && c.kind == k }).outages()
-			recovered[entrance] = max(recovered[entrance], over)
+func (h history) recovery(entrances []int) time.Duration {
+	recovered := make([]time.Duration, len(entrances))
+	for i, entrance := range entrances {
+		for _, k := range []simcluster.CallKind{write, read, refusal} {
+			_, over := h.where(func(c *call) bool { return c.Entrance == entrance && c.Kind == k }).outages()
+			recovered[i] = max(recovered[i], over)
 		}
 	}
 	slices.Sort(recovered)
-	return recovered[entrances/2]
+	return recovered[len(entrances)/2]
 }
 
 // percentFailed returns [Failed], rounded up. It counts only calls whose deadline lies within the interval.
 func (h history) percentFailed() int {
 	counted := h.where(func(c *call) bool {
-		isDecided := c.began.After(h.from) && c.began.Add(deadline).Before(h.to)
-		return c.steady && isDecided && !errors.Is(c.err, errDown)
+		isDecided := c.Began.After(h.from) && c.Began.Add(deadline).Before(h.to)
+		return c.Steady && isDecided && !errors.Is(c.Err, simcluster.ErrDown)
 	})
-	all, failed := len(counted.calls), len(counted.where(func(c *call) bool { return !c.succeeded() }).calls)
+	all, failed := len(counted.calls), len(counted.where(func(c *call) bool { return !c.Succeeded() }).calls)
 	if all == 0 {
 		return 100
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/quorate/quorate/internal/simulation/simcluster"
 	"github.com/quorate/quorate/internal/simulation/simhost"
 )
 
@@ -25,7 +26,7 @@ func measureFault(t *testing.T, f fault) (runs []Measures) {
 }
 
 func TestPauseIsMeasured(t *testing.T) {
-	pause := everywhere(func(_ *run, m *member) { m.Inject(simhost.Paused, 1200*time.Millisecond) })
+	pause := everywhere(during(1200*time.Millisecond, simcluster.Inject(simhost.Paused)))
 	for _, measures := range measureFault(t, pause) {
 		assert.InDelta(t, 1200, measures[NoWrite], 10)
 		assert.InDelta(t, 1200, measures[NoRead], 10)
@@ -49,15 +50,15 @@ func TestRecoveryNeedsAMajorityAndEveryKindOfCall(t *testing.T) {
 	h := history{from: at(0), to: at(20)}
 	for second := 0.25; second < 20; second += 0.5 {
 		for entrance := range 3 {
-			for _, k := range []kind{write, read, refusal} {
-				c := &call{kind: k, entrance: entrance, began: at(second), ended: at(second)}
+			for _, k := range []simcluster.CallKind{write, read, refusal} {
+				c := &call{Kind: k, Entrance: entrance, Began: at(second), Ended: at(second)}
 				relapses := k == refusal && 7 < second && second < 9
 				if entrance == 0 || entrance == 1 && relapses {
-					c.err = context.DeadlineExceeded
+					c.Err = context.DeadlineExceeded
 				}
 				h.calls = append(h.calls, c)
 			}
 		}
 	}
-	assert.Equal(t, 9250*time.Millisecond, h.recovery(3))
+	assert.Equal(t, 9250*time.Millisecond, h.recovery([]int{0, 1, 2}))
 }

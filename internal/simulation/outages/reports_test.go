@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/quorate/quorate/internal/simulation/simcluster"
 	"github.com/quorate/quorate/internal/simulation/simhost"
 )
 
@@ -24,7 +25,7 @@ func (r *reports) Write(line []byte) (int, error) {
 func TestOnlyALeaderThatCannotConnectSaysSo(t *testing.T) {
 	var impaired, others table
 	impaired.add("*/3/near/dropped", atLeader(outgoing(simhost.Drop)))
-	impaired.add("*/3/near/without-reads", atLeader(withoutNames), func(s *Scenario) { s.kinds = []kind{write} })
+	impaired.add("*/3/near/without-reads", atLeader(withoutNames), func(s *Scenario) { s.kinds = []simcluster.CallKind{write} })
 	others.add("*/3/near/one-follower-unreachable", atFollower(incoming(simhost.Refuse)))
 	others.add("*/3/near/isolated", atLeader(incoming(simhost.NoRoute), outgoing(simhost.NoRoute)))
 	others.add("*/3/near/rolling-restart", rolling(restarted, 0))

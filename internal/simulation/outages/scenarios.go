@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/internal/simulation/simcluster"
 	"github.com/quorate/quorate/internal/simulation/simhost"
 )
 
@@ -16,12 +17,12 @@ type Scenario struct {
 	// Limits holds the promises that every run must keep, and Goals those for the median. They apply beside the measured bounds.
 	Limits, Goals Measures
 
-	newProgram    func(*run) program
+	isKraftd      bool
 	voters        int
 	roundTrip     time.Duration
 	bandwidth     int // bytes per second on each connection; 0: no limit
-	timeouts      timeouts
-	kinds         []kind
+	timeouts      simcluster.Timeouts
+	kinds         []simcluster.CallKind
 	oneAtATime    bool // a steady client waits for each call
 	watchesVotes  bool // see hearsNoVotes
 	hasReports    bool // see reportingMachine
@@ -30,9 +31,6 @@ type Scenario struct {
 	fault func(*run)
 	lasts time.Duration
 }
-
-// timeouts holds the settings that differ from the defaults.
-type timeouts struct{ fetch, request, election time.Duration }
 
 // Scenarios returns all rows, sorted by name.
 func Scenarios() []Scenario {
@@ -123,7 +121,7 @@ func (t *table) addElections() {
 		atLeader(favourite(withoutPower), refusesFor(4*time.Second)), lasts(12*time.Second))
 
 	onSlowDisks := atLeader(everywhere(flushesTake(300*time.Millisecond)), killed)
-	advised := timeouts{fetch: 6 * time.Second, request: 6 * time.Second, election: 6 * time.Second}
+	advised := simcluster.Timeouts{Fetch: 6 * time.Second, Request: 6 * time.Second, Election: 6 * time.Second}
 	t.add("embedded/*/near/100ms-flushes-leader-killed", atLeader(everywhere(flushesTake(100*time.Millisecond)), killed))
 	t.add("*/3/near/slow-disks-leader-killed", onSlowDisks, lasts(30*time.Second))
 	t.add("*/3/near/slow-disks-leader-killed-long-timeouts", onSlowDisks, lasts(30*time.Second), with(advised))
@@ -134,7 +132,7 @@ func (t *table) addReads() {
 	t.add("*/3/near/leader-cannot-connect-then-stopped", atLeader(outgoing(simhost.Drop), stopped), mustRecover)
 	t.add("*/3/near/leader-slow-links", atLeader(farAway(600*time.Millisecond)))
 
-	onlyReads := func(s *Scenario) { s.kinds = []kind{read} }
+	onlyReads := func(s *Scenario) { s.kinds = []simcluster.CallKind{read} }
 	row := "embedded/3/near/only-reads-"
 	t.add(row+"healthy", countingRecords(healthy), onlyReads, limit(Records, 0))
 	t.add(row+"300ms-trips", countingRecords(farAway(300*time.Millisecond)), onlyReads, limit(Records, 0))
@@ -154,7 +152,7 @@ func (t *table) addWaits() {
 	for name, f := range map[string]fault{"healthy": healthy, "killed": killed, "restarted": restarted, "without-power": withoutPower} {
 		row := "kraftd/3/near/dead-broker-leader-" + name
 		t.add(row, deadBroker(f))
-		t.add(row+"-20s-timeout", deadBroker(f), with(timeouts{fetch: 20 * time.Second}))
+		t.add(row+"-20s-timeout", deadBroker(f), with(simcluster.Timeouts{Fetch: 20 * time.Second}))
 	}
 	// Once the former leader follows, a long fetch timeout no longer delays the fencing.
 	const twoSessions = 18_000

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"path"
 	"time"
+
+	"github.com/quorate/quorate/internal/simulation/simcluster"
 )
 
 // table collects scenarios.
@@ -14,15 +16,15 @@ type option func(*Scenario)
 
 // add adds a fault for each cluster that a pattern matches. "kraftd/*/near/NAME" has three and five voters.
 func (t *table) add(pattern string, fault func(*run), options ...option) {
-	for programName, newProgram := range map[string]func(*run) program{"kraftd": newControllers, "embedded": newEmbedded} {
+	for _, programName := range []string{"kraftd", "embedded"} {
 		for _, voters := range []int{3, 5} {
 			for distance, roundTrip := range map[string]time.Duration{"near": near, "distant": distant} {
 				name := fmt.Sprintf("%s/%d/%s/%s", programName, voters, distance, path.Base(pattern))
 				if matches(pattern, name) {
 					*t = append(*t, Scenario{
 						Name: name, Limits: Measures{}, Goals: Measures{},
-						newProgram: newProgram, voters: voters, roundTrip: roundTrip,
-						kinds: []kind{write, read}, fault: fault, lasts: 8 * time.Second,
+						isKraftd: programName == "kraftd", voters: voters, roundTrip: roundTrip,
+						kinds: []simcluster.CallKind{write, read}, fault: fault, lasts: 8 * time.Second,
 					})
 				}
 			}
@@ -58,7 +60,7 @@ func goal(m Measure, most int) option { return func(s *Scenario) { s.Goals[m] = 
 
 func lasts(d time.Duration) option { return func(s *Scenario) { s.lasts = d } }
 
-func with(t timeouts) option { return func(s *Scenario) { s.timeouts = t } }
+func with(t simcluster.Timeouts) option { return func(s *Scenario) { s.timeouts = t } }
 
 func megabits(perSecond float64) option {
 	return func(s *Scenario) { s.bandwidth = int(perSecond * 1e6 / 8) }
@@ -71,7 +73,7 @@ func needsElection(s *Scenario) { s.needsElection = true }
 // mustRecover is for faults that leave a majority of healthy voters connected.
 func mustRecover(s *Scenario) {
 	const threeFetchTimeouts = 6 * time.Second
-	s.kinds = []kind{write, read, refusal}
+	s.kinds = []simcluster.CallKind{write, read, refusal}
 	s.Limits[Recovery] = milliseconds(threeFetchTimeouts)
 	s.lasts = 2 * threeFetchTimeouts
 }

@@ -6,7 +6,6 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
-	"log/slog"
 	"math/rand/v2"
 	"os"
 	"os/signal"
@@ -136,7 +135,7 @@ type soleProgram struct{ simcluster.Program }
 const collectEvery, collectLargeEvery = 15 * time.Second, 3 * time.Second
 
 func (p soleProgram) Begin(c *simcluster.Cluster) []simcluster.Action {
-	slog.SetDefault(slog.New(slog.NewTextHandler(c.Output(nil), nil)))
+	c.TakeDefaultLogger()
 	c.ShiftSchedule()
 	countPaths(c, p.Program)
 	every := collectEvery

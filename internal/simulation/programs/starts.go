@@ -27,11 +27,7 @@ func (job Job) performStarts() (Result, error) {
 		if err != nil {
 			return result, err
 		}
-		var failure *simcluster.Failure
-		if t.Failure != nil {
-			failure = &simcluster.Failure{Kind: "differs", Message: t.Failure.Error()}
-		}
-		failure = joinFailures(failure, rejection)
+		failure := joinFailures(t.Failure, rejection)
 		result.Counts["checked: "+t.Group]++
 		if t.Interrupted {
 			result.Counts[interruptions]++

@@ -37,7 +37,7 @@ func TestReplacedDisksAreAccepted(t *testing.T) {
 
 func TestFormerVoterSuspendsNothing(t *testing.T) {
 	r := starts.RetireVoter(1)
-	require.NoError(t, r.Failure)
+	require.Nil(t, r.Failure)
 	for _, without := range []string{"none", starts.EarlyPrefix + "*"} {
 		report := judgeWithout(t, r, t.TempDir(), without)
 		assert.Equal(t, "accepted", report.VerdictText(), without)
@@ -51,7 +51,7 @@ func TestFormerVoterSuspendsNothing(t *testing.T) {
 func TestChecksResumeWhenUnrecordedVoterLeaves(t *testing.T) {
 	for seed := range uint64(3) {
 		r, dir := starts.RetireUnrecordedVoter(seed+1), t.TempDir()
-		require.NoError(t, r.Failure)
+		require.Nil(t, r.Failure)
 		require.NoError(t, export(dir, r.World.Shared, starts.RecordingDir))
 		stream := traces.Stream{Paths: []string{dir}}
 		whole, err := stream.Validate(t.Context(), traces.Options{})
@@ -85,7 +85,7 @@ func judgeReplacements(t *testing.T, runs int, want traces.Verdict) map[string]i
 			dir := filepath.Join(cmp.Or(*keepRuns, t.TempDir()), t.Name())
 			require.NoError(t, os.MkdirAll(dir, 0o755))
 			require.NoError(t, os.WriteFile(filepath.Join(dir, "log"), r.Log.Bytes(), 0o644))
-			require.NoError(t, r.Failure, r.Name)
+			require.Nil(t, r.Failure, r.Name)
 			require.Equal(t, loses, r.Lost > 0, "whether the client has lost writes: %s", r.Name)
 			counts[r.Name]++
 			if r.ReusesEpoch {

@@ -9,7 +9,6 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/node"
-	"github.com/quorate/quorate/internal/simulation/exchange"
 	"github.com/quorate/quorate/internal/simulation/simhost"
 )
 
@@ -20,11 +19,11 @@ func (c *Cluster) ageing() []Action {
 	}
 	hasCopies := func(n *Node) bool { return !n.Voter || len(c.VoterNodes()) >= 3 }
 	return []Action{
-		{Name: "hung-disk", Do: func(r Random, n *Node) { n.Computer.Inject(simhost.HungDisk, c.Outage(r)) }},
+		c.Drawn("hung-disk", Inject(simhost.HungDisk)),
 		{Name: "small-disk", Do: func(r Random, n *Node) {
 			n.Computer.LimitSpace(r.Int64N(Pick[int64](r, 1<<10, 16<<10, 1<<20)), c.Outage(r))
 		}},
-		{Name: "few-descriptors", Do: func(r Random, n *Node) { c.limitDescriptors(n, r.IntN(6)-2, c.Outage(r)) }},
+		{Name: "few-descriptors", Do: func(r Random, n *Node) { FewDescriptors(r.IntN(6)-2)(n, c.Outage(r)) }},
 		{Name: "clock-jump", Allowed: func(*Node) bool { return simhost.Exact }, Do: func(r Random, n *Node) {
 			// The simulation's certificates are valid from an hour before the start, and for a day.
 			n.Computer.SetClock(Pick(r, -r.UpTo(10*c.Unit), r.UpTo(10*c.Unit), -r.UpTo(time.Hour/2), r.UpTo(12*time.Hour)), c.Outage(r))
@@ -100,11 +99,4 @@ func (c *Cluster) awaitRepair(n *Node) {
 	n.Held = false
 	c.Await(n)
 	n.damaged = false
-}
-
-// limitDescriptors leaves a node only some spare descriptors for a time, and notes that.
-func (c *Cluster) limitDescriptors(n *Node, spare int, d time.Duration) {
-	n.Computer.LimitDescriptors(spare, d)
-	noticed := max(c.Unit, 2*time.Second) / 8 // a node looks this often whether a shortage has ended
-	c.Shortages = append(c.Shortages, exchange.Shortage{Node: n.ID, From: c.Now(), Until: c.Now() + d + noticed})
 }

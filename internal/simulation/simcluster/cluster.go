@@ -1,7 +1,6 @@
 package simcluster
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"fmt"
@@ -24,6 +23,8 @@ type Config struct {
 	Voters int
 	// Unit is the nodes' fetch timeout. The other times of a run are proportional to it, but see [Cluster.hardwareUnit].
 	Unit time.Duration
+	// FixedHardware, if not nil, replaces the hardware that the seed would draw.
+	FixedHardware *simhost.Hardware
 	// Duration is the time during which there are faults and clients.
 	Duration time.Duration
 	// Operator adds an operator's steps to the faults.
@@ -43,7 +44,7 @@ type Config struct {
 	Omit func(Event) bool
 	// Record makes the nodes record their runs, in [TraceDir].
 	Record bool
-	// Log receives the logs of the nodes and the events. It may be nil, unless Hostile is set.
+	// Log receives the logs of the nodes and the events. It may be nil.
 	Log io.Writer
 }
 
@@ -92,6 +93,8 @@ type Cluster struct {
 	World    *simhost.World
 	// Large is set if the clients write large values. See [Cluster.LargeSize].
 	Large bool
+	// DelaysGoroutines is set if the nodes' goroutines are delayed until the faults end.
+	DelaysGoroutines bool
 	// Environ holds the variables of each process.
 	Environ []string
 	// Nodes are the current members.
@@ -145,6 +148,7 @@ func Run(cfg Config, program Program) *Cluster {
 // its own checks. It must not use the methods that need a [Program], such as [Cluster.Settle].
 func RunScript(cfg Config, serve func(*Node, *simhost.Process) error, script func(*Cluster)) *Cluster {
 	c := &Cluster{Config: cfg, Random: NewRandom(cfg.Seed), Counts: map[string]int{}, serve: serve}
+	c.Log = cmp.Or(c.Log, io.Discard)
 	c.warnings = map[*simhost.Process][]warning{}
 	leak := simhost.Run(func() {
 		c.began = time.Now()
@@ -152,6 +156,11 @@ func RunScript(cfg Config, serve func(*Node, *simhost.Process) error, script fun
 		c.Go(func() {
 			c.drawWorld()
 			script(c)
+			for _, n := range c.Nodes {
+				if n.Running() {
+					c.checkOwnDamage(n, n.Process)
+				}
+			}
 			c.end()
 		})
 		<-c.ctx.Done()
@@ -174,6 +183,9 @@ func (c *Cluster) drawWorld() {
 		c.Hardware.Bandwidth = int(80_000 / unit.Seconds())
 	}
 	c.drawSizes()
+	if c.FixedHardware != nil {
+		c.Hardware = *c.FixedHardware
+	}
 	c.World = simhost.NewWorld(c.Seed, c.Hardware)
 	c.drawDelays()
 }
@@ -210,9 +222,6 @@ func (c *Cluster) run() {
 	c.program.Finish()
 	if c.Hostile {
 		c.checkResourcesAtRest()
-		for _, n := range c.Nodes {
-			c.checkOwnDamage(n)
-		}
 		c.Counts["action: delay of a goroutine"] += c.World.Delayed()
 	}
 	if c.DamageTrial {
@@ -296,6 +305,27 @@ func (c *Cluster) Sleep(d time.Duration) {
 	})
 }
 
+// All runs functions at once, and waits for them.
+func (c *Cluster) All(count int, f func(i int)) {
+	var running sync.WaitGroup
+	for i := range count {
+		running.Go(func() { c.Locked(func() { f(i) }) })
+	}
+	c.Call(0, func(context.Context) error {
+		running.Wait()
+		return nil
+	})
+}
+
+// AwaitThat polls a condition. The run fails unless that holds within some time.
+func (c *Cluster) AwaitThat(what string, every, patience time.Duration, holds func() bool) {
+	for limit := c.Now() + patience; !holds(); c.Sleep(every) {
+		if c.Now() > limit {
+			c.Failf("stuck", "this has not happened within %v: %s", patience, what)
+		}
+	}
+}
+
 // Until repeats an attempt until it succeeds. The run fails if that takes too long after the faults have ended.
 func (c *Cluster) Until(goal string, attempt func() error) {
 	deadline := max(c.Now(), c.Duration) + patience*c.Unit
@@ -327,34 +357,4 @@ func (c *Cluster) Must(err error) {
 func (c *Cluster) Excuse(name string) {
 	c.Counts["excuse: "+name]++
 	c.Logf("excuse: %s", name)
-}
-
-// Logf adds a line to the log.
-func (c *Cluster) Logf(format string, args ...any) {
-	fmt.Fprintf(logWriter{c: c}, "== "+format+"\n", args...)
-}
-
-// Output returns the standard error of a process, or of the simulation itself if p is nil. It needs no lock.
-func (c *Cluster) Output(p *simhost.Process) io.Writer { return logWriter{c, p} }
-
-// logWriter writes lines with the time since the start, until its process or the run has ended.
-type logWriter struct {
-	c *Cluster
-	p *simhost.Process
-}
-
-func (w logWriter) Write(line []byte) (int, error) {
-	ended := w.c.ctx.Err() != nil || w.p != nil && w.p.Dead()
-	if w.c.Log == nil || ended {
-		return len(line), nil
-	}
-	text := line
-	if bytes.HasPrefix(text, []byte("time=")) {
-		_, text, _ = bytes.Cut(text, []byte(" "))
-	}
-	w.c.logMu.Lock()
-	defer w.c.logMu.Unlock()
-	w.c.noteWarning(w.p, text)
-	_, err := fmt.Fprintf(w.c.Log, "%8.3f %s", w.c.Now().Seconds(), text)
-	return len(line), err
 }

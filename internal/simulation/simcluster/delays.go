@@ -27,6 +27,7 @@ func (c *Cluster) drawDelays() {
 		Lengths: []time.Duration{time.Microsecond, 2 * c.Hardware.Flush, 2 * trip, c.hardwareUnit() / 100, c.hardwareUnit() / 20},
 	})
 	c.disturb(c.Duration)
+	c.DelaysGoroutines = true
 }
 
 // delayWeight selects the code in which goroutines are delayed. The code that applies records and writes snapshots is

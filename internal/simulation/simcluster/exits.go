@@ -55,7 +55,7 @@ func (c *Cluster) exited(n *Node, p *simhost.Process, err error) {
 	if p.Dead() {
 		return
 	}
-	if err == nil {
+	if err == nil && !n.stops.IsZero() {
 		c.checkReleased(n, p)
 		return
 	}

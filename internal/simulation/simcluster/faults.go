@@ -4,99 +4,128 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorate/quorate/internal/simulation/exchange"
 	"github.com/quorate/quorate/internal/simulation/simhost"
 )
 
-// Outage returns the duration of a fault. Some are shorter than every timeout, and some longer.
-func (c *Cluster) Outage(r Random) time.Duration {
-	d := min(r.UpTo(Pick(r, c.Unit/2, 3*c.Unit, 10*c.Unit)), c.untilCalm())
-	c.disturb(d)
-	return d
-}
+// Fault happens to a node, and lasts for d. It returns at once. Each fault is written once, in this file: random runs,
+// lasting faults, trials and the table of outages only choose its node and its times.
+type Fault func(n *Node, d time.Duration)
 
-// crash returns a crash within a number of operations.
-func (c *Cluster) crash(r Random, operations int) simhost.Crash {
-	return simhost.Crash{After: 1 + r.IntN(operations), Power: r.OneIn(2), Before: c.began.Add(c.Duration)}
-}
-
-// crashNextStarts interrupts the next processes on any node, be they nodes or an operator's tools.
-func (c *Cluster) crashNextStarts() Action {
-	return Action{Name: "crash-next-starts", Do: func(r Random, _ *Node) {
-		for range 1 + r.IntN(4) {
-			c.crashes = append(c.crashes, c.crash(r, Pick(r, 30, 150)))
+// Together combines faults.
+func Together(faults ...Fault) Fault {
+	return func(n *Node, d time.Duration) {
+		for _, f := range faults {
+			f(n, d)
 		}
-	}}
+	}
 }
 
-// faults returns the faults that apply to every program.
-func (c *Cluster) faults() []Action {
-	lasting := func(name string, fault simhost.Fault) Action {
-		return Action{Name: name, Do: func(r Random, n *Node) { n.Computer.Inject(fault, c.Outage(r)) }}
+// Everywhere gives all members a fault.
+func Everywhere(f Fault) Fault {
+	return func(n *Node, d time.Duration) {
+		for _, member := range n.c.Nodes {
+			f(member, d)
+		}
 	}
-	return []Action{
-		{Name: "kill", Allowed: (*Node).Running, Do: func(r Random, n *Node) {
-			n.downUntil = c.Now() + c.Outage(r)
-			n.Process.Kill()
-		}},
-		{Name: "power", Do: func(r Random, n *Node) { n.Computer.PowerOff(c.Outage(r)) }},
-		{Name: "power-all", Do: func(r Random, _ *Node) {
-			for _, n := range c.Nodes {
-				n.Computer.PowerOff(c.Outage(r) / 4)
+}
+
+// Kill ends the node's process, and keeps the supervisor from starting another.
+func Kill(n *Node, d time.Duration) {
+	n.downUntil = n.c.Now() + d
+	if n.Running() {
+		n.Process.Kill()
+	}
+}
+
+// PowerOff switches the node's computer off.
+func PowerOff(n *Node, d time.Duration) { n.Computer.PowerOff(d) }
+
+// Inject returns a fault of the node's computer.
+func Inject(f simhost.Fault) Fault {
+	return func(n *Node, d time.Duration) { n.Computer.Inject(f, d) }
+}
+
+// FlushesTake slows the node's disk down.
+func FlushesTake(each time.Duration) Fault {
+	return func(n *Node, d time.Duration) { n.Computer.SlowFlushes(each, d) }
+}
+
+// Reset aborts the node's connections.
+func Reset(n *Node, _ time.Duration) { n.Computer.ResetConnections() }
+
+// WithoutNames breaks the node's resolver. It also resets the connections, or else a leader would need no name.
+var WithoutNames = Together(Inject(simhost.NoNames), Reset)
+
+// Deaf holds back the packets from the other members to the node.
+func Deaf(n *Node, d time.Duration) {
+	for _, other := range n.Others() {
+		other.Computer.Cut(n.Computer, d)
+	}
+}
+
+// Mute holds back the packets from the node to the other members.
+func Mute(n *Node, d time.Duration) {
+	for _, other := range n.Others() {
+		n.Computer.Cut(other.Computer, d)
+	}
+}
+
+// Isolate separates the node from the other members. Clients still reach it.
+func Isolate(n *Node, d time.Duration) { Partition([]*Node{n}, d) }
+
+// Partition separates some nodes from the other members.
+func Partition(side []*Node, d time.Duration) {
+	for _, n := range side {
+		for _, other := range n.Others() {
+			if !slices.Contains(side, other) {
+				n.Computer.Cut(other.Computer, d)
+				other.Computer.Cut(n.Computer, d)
 			}
-		}},
-		{Name: "crash-soon", Allowed: (*Node).Running, Do: func(r Random, n *Node) { n.Process.Schedule(c.crash(r, 60)) }},
-		c.crashNextStarts(),
-		lasting("pause", simhost.Paused),
-		lasting("slow-disk", simhost.SlowDisk),
-		lasting("full-disk", simhost.FullDisk),
-		lasting("failing-disk", simhost.FailingDisk),
-		lasting("delay", simhost.Delayed),
-		lasting("throttle", simhost.Throttled),
-		{Name: "no-names", Do: func(r Random, n *Node) {
-			n.Computer.Inject(simhost.NoNames, c.Outage(r))
-			n.Computer.ResetConnections() // or else a leader would need no name
-		}},
-		{Name: "reset", Do: func(_ Random, n *Node) { n.Computer.ResetConnections() }},
-		{Name: "one-way", Do: func(r Random, n *Node) { n.Computer.Cut(Pick(r, c.Nodes...).Computer, c.Outage(r)) }},
-		{Name: "isolate", Do: func(r Random, n *Node) { c.Partition([]*Node{n}, c.Outage(r)) }},
-		{Name: "partition", Do: func(r Random, n *Node) { c.Partition([]*Node{n, Pick(r, c.Nodes...)}, c.Outage(r)) }},
-	}
-}
-
-// Partition separates some nodes from the others.
-func (c *Cluster) Partition(side []*Node, d time.Duration) {
-	for _, other := range c.Nodes {
-		if slices.Contains(side, other) {
-			continue
-		}
-		for _, n := range side {
-			n.Computer.Cut(other.Computer, d)
-			other.Computer.Cut(n.Computer, d)
 		}
 	}
 }
 
-// stallTransfer waits for a node to receive a snapshot, and then stops it until the leader may have replaced that snapshot.
-func (c *Cluster) stallTransfer() Action {
-	const waitUnits, stallUnits = 5, 8
-	receives := func(n *Node) bool { return n.Running() && slices.ContainsFunc(deletableFiles(n), isPartlyReceived) }
-	return Action{Name: "stall-transfer", EveryRun: true, Do: func(r Random, _ *Node) {
-		c.Go(func() {
-			for limit := c.Now() + waitUnits*c.Unit; c.Now() < limit && !c.Calm(); c.Sleep(c.Unit / 8) {
-				i := slices.IndexFunc(c.Nodes, receives)
-				if i < 0 {
-					continue
-				}
-				outage := min(stallUnits*c.Unit, c.untilCalm())
-				c.disturb(outage)
-				if r.OneIn(2) {
-					c.Nodes[i].Computer.Inject(simhost.Paused, outage)
-				} else {
-					c.Partition(c.Nodes[i:i+1], outage)
-				}
-				c.Counts["action: a transfer stalls"]++
-				return
-			}
-		})
-	}}
+// Outgoing filters the connections that the node opens to other members.
+func Outgoing(f simhost.Filter) Fault {
+	return func(n *Node, d time.Duration) {
+		for _, other := range n.Others() {
+			Filter(n, other, f, d)
+		}
+	}
+}
+
+// Incoming filters the connections that other members open to the node.
+func Incoming(f simhost.Filter) Fault {
+	return func(n *Node, d time.Duration) {
+		for _, other := range n.Others() {
+			Filter(other, n, f, d)
+		}
+	}
+}
+
+// Filter filters the connections that one node opens to another.
+func Filter(from, to *Node, f simhost.Filter, d time.Duration) {
+	from.Computer.SetFilter(to.Computer, f)
+	time.AfterFunc(d, func() { from.Computer.SetFilter(to.Computer, simhost.Accept) })
+}
+
+// FarAway gives the node's links a round trip, until the end of the run.
+func FarAway(roundTrip time.Duration) Fault {
+	return func(n *Node, _ time.Duration) {
+		for _, other := range n.Others() {
+			n.Computer.SetLatency(other.Computer, roundTrip/2)
+			other.Computer.SetLatency(n.Computer, roundTrip/2)
+		}
+	}
+}
+
+// FewDescriptors leaves the node only some spare descriptors, and notes that in [Cluster].Shortages.
+func FewDescriptors(spare int) Fault {
+	return func(n *Node, d time.Duration) {
+		c := n.c
+		n.Computer.LimitDescriptors(spare, d)
+		noticed := max(c.Unit, 2*time.Second) / 8 // a node looks this often whether a shortage has ended
+		c.Shortages = append(c.Shortages, exchange.Shortage{Node: n.ID, From: c.Now(), Until: c.Now() + d + noticed})
+	}
 }

@@ -1,9 +1,7 @@
 package simcluster
 
 import (
-	"context"
 	"slices"
-	"sync"
 	"time"
 )
 
@@ -74,13 +72,10 @@ func (c *Cluster) Burst(bound Bound, write func()) {
 	}
 	c.Sleep(c.latencies.disturbedUntil - c.Now())
 	commit := c.Hardware.Flush + 2*c.Hardware.Latency + bound.Linger // or one commit would decide the median
-	var writes sync.WaitGroup
-	for range burstWrites {
-		c.Sleep(c.Random.UpTo(2 * commit / 3))
-		writes.Go(func() { c.Locked(write) })
-	}
-	c.Call(0, func(context.Context) error {
-		writes.Wait()
-		return nil
+	var delay time.Duration
+	c.All(burstWrites, func(int) {
+		delay += c.Random.UpTo(2 * commit / 3)
+		c.Sleep(delay)
+		write()
 	})
 }

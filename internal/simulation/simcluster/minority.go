@@ -20,56 +20,28 @@ const (
 // lastingFault is a fault that a minority may have for ever.
 type lastingFault struct {
 	name   string
-	inject func(victim *Node, others []*Node, d time.Duration)
+	inject Fault
 	// says is what the victim's explanation must contain.
 	says string
 }
 
 func (c *Cluster) lastingFaults() []lastingFault {
-	of := func(fault simhost.Fault) func(*Node, []*Node, time.Duration) {
-		return func(victim *Node, _ []*Node, d time.Duration) { victim.Computer.Inject(fault, d) }
-	}
-	cut := func(in, out bool) func(*Node, []*Node, time.Duration) {
-		return func(victim *Node, others []*Node, d time.Duration) {
-			for _, other := range others {
-				if in {
-					other.Computer.Cut(victim.Computer, d)
-				}
-				if out {
-					victim.Computer.Cut(other.Computer, d)
-				}
-			}
-		}
-	}
-	both := func(first, second func(*Node, []*Node, time.Duration)) func(*Node, []*Node, time.Duration) {
-		return func(victim *Node, others []*Node, d time.Duration) {
-			first(victim, others, d)
-			second(victim, others, d)
-		}
-	}
-	restart := func(victim *Node, _ []*Node, _ time.Duration) { victim.Process.Kill() }
-	reset := func(victim *Node, _ []*Node, _ time.Duration) { victim.Computer.ResetConnections() }
+	restart := func(victim *Node, _ time.Duration) { Kill(victim, 0) }
 	return []lastingFault{
-		{"restart-with-full-disk", both(of(simhost.FullDisk), restart), ""},
-		{"restart-with-slow-disk", both(of(simhost.SlowDisk), restart), ""},
-		{"isolate-with-hung-disk", both(of(simhost.HungDisk), cut(true, true)), ""},
-		{"all-slow-disks", func(victim *Node, others []*Node, d time.Duration) {
-			for _, n := range append(others, victim) {
-				n.Computer.SlowFlushes(d/lastingUnits*7/20, d) // about a third of a fetch timeout
-			}
-		}, ""},
-		{"pause", of(simhost.Paused), ""},
-		{"power", func(victim *Node, _ []*Node, d time.Duration) { victim.Computer.PowerOff(d) }, ""},
-		{"deaf", cut(true, false), ""},
-		{"mute", cut(false, true), ""},
-		{"isolate", cut(true, true), ""},
-		{"no-names", both(of(simhost.NoNames), reset), ""},
-		{"hung-disk", of(simhost.HungDisk), node.CauseSlowDisk},
-		{"full-disk", of(simhost.FullDisk), node.CauseDiskFull},
-		{"failing-disk", of(simhost.FailingDisk), ""},
-		{"few-descriptors", func(victim *Node, _ []*Node, d time.Duration) {
-			c.limitDescriptors(victim, -2, d)
-		}, node.CauseDescriptors},
+		{"restart-with-full-disk", Together(Inject(simhost.FullDisk), restart), ""},
+		{"restart-with-slow-disk", Together(Inject(simhost.SlowDisk), restart), ""},
+		{"isolate-with-hung-disk", Together(Inject(simhost.HungDisk), Isolate), ""},
+		{"all-slow-disks", Everywhere(FlushesTake(c.Unit * 7 / 20)), ""},
+		{"pause", Inject(simhost.Paused), ""},
+		{"power", PowerOff, ""},
+		{"deaf", Deaf, ""},
+		{"mute", Mute, ""},
+		{"isolate", Isolate, ""},
+		{"no-names", WithoutNames, ""},
+		{"hung-disk", Inject(simhost.HungDisk), node.CauseSlowDisk},
+		{"full-disk", Inject(simhost.FullDisk), node.CauseDiskFull},
+		{"failing-disk", Inject(simhost.FailingDisk), ""},
+		{"few-descriptors", FewDescriptors(-2), node.CauseDescriptors},
 	}
 }
 
@@ -101,7 +73,7 @@ func (c *Cluster) outlast(victim *Node, fault lastingFault) {
 	c.Logf("node %d gets a lasting fault: %s", victim.ID, fault.name)
 	c.Counts["action: lasting "+fault.name]++
 	c.disturb(lasts)
-	fault.inject(victim, others, lasts)
+	fault.inject(victim, lasts)
 	for _, n := range others {
 		c.within(began+servesUnits*c.Unit, func() error {
 			// Clients try the victim first. If it still leads, and the others follow it, then it must serve them.

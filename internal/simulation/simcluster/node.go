@@ -4,10 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path"
 	"slices"
 	"syscall"
 	"time"
 
+	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/quorumstate"
 	"github.com/quorate/quorate/internal/simulation/simhost"
 )
 
@@ -38,6 +41,7 @@ type Node struct {
 	// Shunned is set while the node has a lasting fault, and clients should ask the others.
 	Shunned bool
 
+	c *Cluster
 	// serves is when the process finished its start, and stops when it was told to stop. Each is zero before that.
 	serves, stops time.Time
 	// damaged is set until the repair of a damaged file must be over, and everDamaged from then on too.
@@ -51,6 +55,24 @@ func (n *Node) Addr() string { return fmt.Sprint(n.Name, ":", Port) }
 
 // Running reports whether the node has a process.
 func (n *Node) Running() bool { return n.Process != nil && !n.Process.Dead() }
+
+// Others returns the other members.
+func (n *Node) Others() []*Node {
+	return slices.DeleteFunc(slices.Clone(n.c.Nodes), func(other *Node) bool { return other == n })
+}
+
+// ExpectDamage notes that a script has changed the node's files, so that the node may find damage.
+func (n *Node) ExpectDamage() { n.everDamaged = true }
+
+// Election returns the epoch and the leader that the node has stored, or 0 and -1.
+func (n *Node) Election() (epoch, leader int) {
+	content, _ := fs.ReadFile(n.Computer.Disk(), path.Join(logDir, quorumstate.FileName)) // missing before the first start
+	e, _, err := quorumstate.Decode(content)
+	if err != nil {
+		return 0, -1
+	}
+	return int(e.Epoch), int(e.Leader)
+}
 
 // Node returns the member with an id, or nil.
 func (c *Cluster) Node(id int) *Node {
@@ -78,25 +100,32 @@ func (c *Cluster) newName() string {
 	return fmt.Sprintf("host%d.test", c.names)
 }
 
-// Add makes a node a member, on a new computer, and starts it soon. By default it gets the lowest free id and a new name.
+// Add makes a node a member, on a new computer, and starts it soon. It gets the lowest free id from its own on, and by
+// default a new name.
 func (c *Cluster) Add(n *Node) *Node {
 	hasID := func(other *Node) bool { return other.ID == n.ID }
 	for n.ID == 0 || c.Node(n.ID) != nil || slices.ContainsFunc(c.absent, hasID) {
 		n.ID++
 	}
-	if n.Name == "" {
-		n.Name = c.newName()
-	}
-	n.Computer = c.World.NewComputer(n.Name)
-	c.Nodes = append(c.Nodes, n)
+	c.AddUnsupervised(n)
 	r := c.Random.Fork()
 	c.Go(func() { c.supervise(r, n) })
 	return n
 }
 
+// AddUnsupervised is [Cluster.Add] for a node that keeps its id, and that only [Cluster.Launch] starts.
+func (c *Cluster) AddUnsupervised(n *Node) *Node {
+	if n.Name == "" {
+		n.Name = c.newName()
+	}
+	n.c, n.Computer = c, c.World.NewComputer(n.Name)
+	c.Nodes = append(c.Nodes, n)
+	return n
+}
+
 // Retire ends a node's membership. Its address then either refuses connections or is silent.
 func (c *Cluster) Retire(r Random, n *Node) {
-	c.Nodes = slices.DeleteFunc(slices.Clone(c.Nodes), func(other *Node) bool { return other == n })
+	c.Nodes = n.Others()
 	n.Computer.PowerOff(Pick(r, 0, 24*time.Hour))
 }
 
@@ -110,18 +139,26 @@ func (c *Cluster) supervise(r Random, n *Node) {
 		if n.Held || n.Computer.IsOff() || c.Now() < n.downUntil {
 			continue
 		}
-		p := c.start(n.Computer)
-		n.Process, n.serves, n.stops = p, time.Time{}, time.Time{}
-		c.disturb(0)
-		c.Logf("node %d starts on %s", n.ID, n.Name)
-		c.Go(func() {
-			c.exited(n, p, c.serve(n, p))
-			p.Kill()
-		})
+		c.awaitExit(c.Launch(n))
+	}
+}
+
+// Launch starts a node's program in a new process. However that ends, its exit, its files and its resources are checked.
+func (c *Cluster) Launch(n *Node) *simhost.Process {
+	p := c.start(n.Computer)
+	n.Process, n.serves, n.stops = p, time.Time{}, time.Time{}
+	c.disturb(0)
+	c.Logf("node %d starts on %s", n.ID, n.Name)
+	c.Go(func() {
+		c.exited(n, p, c.serve(n, p))
+		p.Kill()
+	})
+	c.Go(func() {
 		c.awaitExit(p)
 		c.Logf("node %d is down", n.ID)
-		c.checkOwnDamage(n)
-	}
+		c.checkOwnDamage(n, p)
+	})
+	return p
 }
 
 // Start starts a process that ends with the run at the latest.
@@ -192,7 +229,7 @@ func (c *Cluster) Stopping(n *Node) { n.stops = time.Now() }
 
 // Probe returns nil if a node runs and makes progress.
 func (c *Cluster) Probe(n *Node) error {
-	err := errors.New("it is down")
+	err := ErrDown
 	if n.Running() {
 		err = c.program.Probe(n)
 	}

@@ -144,7 +144,7 @@ func leftovers(n *Node) error {
 // checkReleased requires a program that has stopped cleanly to release everything. A node may be a small part of a process
 // that lives on.
 func (c *Cluster) checkReleased(n *Node, p *simhost.Process) {
-	if !c.Hostile || n.serves.IsZero() {
+	if n.serves.IsZero() {
 		return
 	}
 	// What it has cancelled ends at once, unless it is delayed or waits for a disk.

@@ -55,8 +55,8 @@ func (c *Cluster) hold(n *Node, how stopping) {
 	switch {
 	case how == stopped:
 		c.Stop(n)
-	case how == killed && n.Running():
-		n.Process.Kill()
+	case how == killed:
+		Kill(n, 0)
 	case how == withoutPower:
 		n.Computer.PowerOff(c.Unit / 10)
 	}
@@ -178,7 +178,7 @@ func (c *Cluster) disturbRepair(r Random, victim, lagging *Node) {
 	}
 	further := Pick(r, "", "crash", "damage", "damage")
 	if further == "damage" && !r.OneIn(4) { // the floor then lasts until the damage
-		c.Partition([]*Node{victim}, 2*c.Unit)
+		Isolate(victim, 2*c.Unit)
 		c.Sleep(c.Unit / 4)
 	}
 	c.Sleep(r.UpTo(Pick(r, 4*c.Hardware.Latency, c.Unit/10)))
@@ -252,7 +252,7 @@ func (c *Cluster) abandon(n *Node) {
 	if n.Voter && !c.program.Dynamic() {
 		c.absent = append(c.absent, n)
 	}
-	c.Nodes = slices.DeleteFunc(slices.Clone(c.Nodes), func(other *Node) bool { return other == n })
+	c.Nodes = n.Others()
 	n.Computer.PowerOff(time.Hour)
 }
 

@@ -23,9 +23,6 @@ var impairmentLine = regexp.MustCompile(`^level=\w+ msg="the node (is impaired|h
 
 // noteWarning keeps a line if it is a warning. The caller holds logMu.
 func (c *Cluster) noteWarning(p *simhost.Process, line []byte) {
-	if !c.Hostile {
-		return
-	}
 	var cause string
 	if match := impairmentLine.FindSubmatch(line); match != nil {
 		cause = string(match[2])
@@ -54,14 +51,11 @@ func (c *Cluster) warningsSince(p *simhost.Process, since time.Duration) (text s
 
 // checkOwnDamage fails the run if a node's process has put its files at risk, or finds damage that no fault has done. The
 // repair would otherwise hide a missing flush or a wrong write.
-func (c *Cluster) checkOwnDamage(n *Node) {
-	if !c.Hostile || n.Process == nil {
-		return
-	}
-	if name := n.Process.FlushedAgain(); name != "" {
+func (c *Cluster) checkOwnDamage(n *Node, p *simhost.Process) {
+	if name := p.FlushedAgain(); name != "" {
 		c.Failf("lost", "node %d has flushed %s again, after a failure that may have lost its data", n.ID, name)
 	}
-	for line := range strings.Lines(c.warningsSince(n.Process, 0)) {
+	for line := range strings.Lines(c.warningsSince(p, 0)) {
 		if !n.everDamaged && strings.Contains(line, "cause="+node.CauseDamage) {
 			c.Failf("lost", "node %d finds damage that no fault has done: %s", n.ID, strings.TrimSpace(line))
 		}

@@ -12,7 +12,6 @@ import (
 func TestAnImpairmentExplainsUntilItEnds(t *testing.T) {
 	const impaired = `level=WARN msg="the node is impaired" node=1 cause=disk-full why="no space"` + "\n"
 	c, p := &Cluster{warnings: map[*simhost.Process][]warning{}}, new(simhost.Process)
-	c.Hostile = true
 	c.noteWarning(p, []byte(`level=WARN msg="cannot connect"`))
 	c.noteWarning(p, []byte(impaired))
 	c.warnings[p][0].at, c.warnings[p][1].at = 0, 0

@@ -204,15 +204,15 @@ func (c *Computer) Blocks() bool { return c.BlockedWithin(0) }
 
 // BlockedWithin reports whether [Computer.Blocks] has been true at any moment of the most recent time.
 func (c *Computer) BlockedWithin(recent time.Duration) bool {
+	return c.Had(recent, Paused, HungDisk, FullDisk, FewDescriptors)
+}
+
+// Had reports whether the computer has had one of some faults at any moment of the most recent time.
+func (c *Computer) Had(recent time.Duration, faults ...Fault) bool {
 	c.w.mu.Lock()
 	defer c.w.mu.Unlock()
 	since := time.Now().Add(-recent)
-	for _, f := range []Fault{Paused, HungDisk, FullDisk, FewDescriptors} {
-		if c.until[f].After(since) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(faults, func(f Fault) bool { return c.until[f].After(since) })
 }
 
 // SlowFlushes makes each flush take the same time, for a while.

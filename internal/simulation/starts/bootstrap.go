@@ -3,7 +3,6 @@ package starts
 import (
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/spec/bootstrap"
@@ -186,8 +185,8 @@ func (k controllerDisk) compare(t *Trial, c bootstrap.Controller, damage func([]
 		n.writeFile(legacyFile, damage(n.readFile(legacyFile)))
 	}
 	n.start()
-	time.Sleep(2 * deadline)
-	have := activation{Exits: !n.runs(), Warns: t.Log.has("two sources"), HasZero: n.has(zeroFile), HasLegacy: n.has(legacyFile)}
+	t.Sleep(2 * deadline)
+	have := activation{Exits: !n.Running(), Warns: t.Log.has("two sources"), HasZero: n.has(zeroFile), HasLegacy: n.has(legacyFile)}
 	n.stop()
 	if batches := n.readBatches(end); batches != nil { // these bootstraps are small, so any split is a mistake
 		have.Writes = batches[0].String()
@@ -203,7 +202,7 @@ func (k controllerDisk) startOnDamagedZero(t *Trial, c bootstrap.Controller, dam
 	n, end := k.write(t, &c)
 	n.writeFile(zeroFile, damage(n.readFile(zeroFile)))
 	n.start()
-	time.Sleep(10 * deadline)
+	t.Sleep(10 * deadline)
 	n.stop()
 	written := slices.Concat(n.readBatches(end)...).String()
 	t.require(written == "", "it writes %s", written)

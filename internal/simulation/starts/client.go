@@ -8,14 +8,12 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/metaprops"
-	"github.com/quorate/quorate/impl/wire"
-	"github.com/quorate/quorate/internal/shared/client"
+	"github.com/quorate/quorate/internal/simulation/simcluster/controllers"
 )
 
 // The client's writes are numbered settings: one key, of the broker with that number. Each value can be found in a file.
@@ -33,18 +31,8 @@ func settingRecord(number int) []byte {
 
 // ask sends a request to a node. The error includes the first one in the response.
 func (n *node) ask(q kmsg.Request) (kmsg.Response, error) {
-	until := time.Now().Add(2 * fetchTimeout)
-	conn, err := client.Dialer{Host: n.t.client.Host}.Dial(n.addr(), until)
-	if err != nil {
-		return nil, err
-	}
-	defer conn.Close()
-	conn.SetDeadline(until)
-	response, err := conn.Ask(q)
-	if err != nil {
-		return nil, err
-	}
-	return response, kerr.ErrorForCode(int16(wire.FirstError(response)))
+	defer n.t.driver.Disconnect(n.Node) // a node may close the connection after a refusal
+	return n.t.driver.Send(n.Addr(), q)
 }
 
 // perform repeats a request at the leader until it succeeds.
@@ -57,7 +45,7 @@ func (t *Trial) perform(q kmsg.Request) (response kmsg.Response) {
 		var err error
 		response, err = leader.ask(q)
 		if err != nil {
-			fmt.Fprintf(&t.Log, "CLIENT: node %d: %v\n", leader.id, err)
+			t.Logf("node %d answers the client: %v", leader.id, err)
 		}
 		return err == nil
 	})
@@ -65,11 +53,8 @@ func (t *Trial) perform(q kmsg.Request) (response kmsg.Response) {
 }
 
 func alterSetting(number int, op kmsg.IncrementalAlterConfigOp) *kmsg.IncrementalAlterConfigsRequest {
-	q := kmsg.NewPtrIncrementalAlterConfigsRequest()
-	q.Resources = []kmsg.IncrementalAlterConfigsRequestResource{{
-		ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: strconv.Itoa(number),
-		Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: settingKey, Op: op, Value: new(settingValue(number))}},
-	}}
+	q := controllers.SetConfig(kmsg.ConfigResourceTypeBroker, strconv.Itoa(number), settingKey, settingValue(number))
+	q.Resources[0].Configs[0].Op = op
 	return q
 }
 
@@ -138,25 +123,20 @@ func (n *node) finalizedVersion() (version metadata.Version) {
 }
 
 func upgradeRequest() kmsg.Request {
-	q, update := kmsg.NewPtrUpdateFeaturesRequest(), kmsg.NewUpdateFeaturesRequestFeatureUpdate()
-	update.Feature, update.MaxVersionLevel, update.UpgradeType = metadata.VersionFeature, int16(metadata.ClusterIDVersion), 1
-	q.FeatureUpdates = append(q.FeatureUpdates, update)
-	return q
+	return controllers.RaiseFeature(metadata.VersionFeature, int16(metadata.ClusterIDVersion), time.Minute)
+}
+
+// storedDirectoryID returns the id of the directory with the metadata log.
+func (n *node) storedDirectoryID() metaprops.DirectoryID {
+	p, err := metaprops.Read(n.Disk(), dirs[0])
+	n.t.must(err)
+	return p.Directory
 }
 
 func addVoterRequest(n *node) kmsg.Request {
-	p, err := metaprops.Read(n.Disk(), dirs[0])
-	n.t.must(err)
-	q := kmsg.NewPtrAddRaftVoterRequest()
-	q.VoterID, q.VoterDirectoryID = n.id, p.Directory
-	q.Listeners = []kmsg.AddRaftVoterRequestListener{{Name: listenerName, Host: n.name, Port: port}}
-	return q
+	return controllers.AddVoter(n.Node, n.storedDirectoryID(), time.Minute)
 }
 
 func removeVoterRequest(n *node) kmsg.Request {
-	p, err := metaprops.Read(n.Disk(), dirs[0])
-	n.t.must(err)
-	q := kmsg.NewPtrRemoveRaftVoterRequest()
-	q.VoterID, q.VoterDirectoryID = n.id, p.Directory
-	return q
+	return &kmsg.RemoveRaftVoterRequest{VoterID: n.id, VoterDirectoryID: n.storedDirectoryID()}
 }

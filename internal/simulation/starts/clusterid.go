@@ -3,7 +3,6 @@ package starts
 import (
 	"fmt"
 	"strings"
-	"time"
 
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/metaprops"
@@ -249,12 +248,12 @@ func (k nodeStart) compare(t *Trial, state example) {
 	n.writeMeta(k.Meta)
 
 	n.start()
-	time.Sleep(poll)
-	if leader != n && n.runs() { // many starts end before they need one
+	t.Sleep(poll)
+	if leader != n && n.Running() { // many starts end before they need one
 		leader.start()
 	}
-	time.Sleep(3 * deadline)
-	have := joining{Replicates: n.starts() > 0, Follows: n.said("is Follower"), Exits: !n.runs(), IDs: storedIDs(n.Disk())}
+	t.Sleep(3 * deadline)
+	have := joining{Replicates: n.starts() > 0, Follows: n.said("is Follower"), Exits: !n.Running(), IDs: storedIDs(n.Disk())}
 	n.stop()
 	for d, before := range k.Meta {
 		if have.IDs[d] != "" && !strings.HasPrefix(have.IDs[d], idPrefix) {

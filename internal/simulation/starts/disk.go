@@ -12,6 +12,8 @@ import (
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/quorumstate"
 	"github.com/quorate/quorate/impl/snapshot"
+	"github.com/quorate/quorate/internal/simulation/simcluster"
+	"github.com/quorate/quorate/internal/simulation/simcluster/controllers"
 	"github.com/quorate/quorate/spec/clusterid"
 )
 
@@ -79,6 +81,7 @@ type storedLog struct {
 }
 
 func (n *node) writeFile(name string, content []byte) {
+	n.ExpectDamage()
 	n.t.must(fs.MkdirAll(n.Disk(), path.Dir(name)))
 	n.t.must(fs.WriteFile(n.Disk(), name, content))
 }
@@ -128,10 +131,10 @@ func storedIDs(disk fs.FS) (ids [clusterid.MaxDirs]string) {
 
 // voterRecords returns the control records of a dynamic quorum of the node alone, if it is configured as one.
 func (n *node) voterRecords() []log.ControlRecord {
-	if n.settings[serversKey] != n.addr() {
+	if n.settings[controllers.ServersKey] != n.Addr() {
 		return nil
 	}
-	endpoints := []log.VoterEndpoint{{Name: listenerName, Host: n.name, Port: port}}
+	endpoints := []log.VoterEndpoint{{Name: controllers.ListenerName, Host: n.Name, Port: simcluster.Port}}
 	voters := []log.Voter{{ID: n.id, Directory: n.directoryID(0), MaxVersion: 1, Endpoints: endpoints}}
 	return []log.ControlRecord{log.KRaftVersionControl(1), log.KRaftVotersControl(voters)}
 }

@@ -6,11 +6,11 @@ import (
 	"slices"
 	"strings"
 	"syscall"
-	"time"
 	"unicode"
 
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/metaprops"
+	"github.com/quorate/quorate/internal/simulation/simcluster"
 )
 
 // A script runs once without a fault, which lists its points. It then runs once for each point and fault.
@@ -108,18 +108,12 @@ func (e *enumeration) interruptEach(scripts []script) {
 func (t *Trial) Missed() bool { return t.fault != "" && !t.Interrupted }
 
 // arm makes the disk changes of some nodes count as points.
-func (t *Trial) arm(nodes ...*node) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.armed = nodes
-}
+func (t *Trial) arm(nodes ...*node) { t.armed = nodes }
 
 func (t *Trial) disarm() { t.arm() }
 
 // reaches counts a change of a node's disk, and reports whether the fault is due.
 func (t *Trial) reaches(n *node, verb, name string) bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
 	if !slices.Contains(t.armed, n) || t.Interrupted {
 		return false
 	}
@@ -140,10 +134,10 @@ func (t *Trial) beforeChange(n *node, verb, name string) error {
 	if !t.reaches(n, verb, name) {
 		return nil
 	}
-	fmt.Fprintf(&t.Log, "FAULT: %s, as node %d is about to %s %s\n", t.fault, n.id, verb, name)
+	t.Logf("%s, as node %d is about to %s %s", t.fault, n.id, verb, name)
 	switch t.fault {
 	case kill:
-		n.process.Load().Kill()
+		n.Process.Kill()
 	case powerLoss:
 		n.Reboot(fs.KeepNone)
 	case tornWrites:
@@ -152,7 +146,7 @@ func (t *Trial) beforeChange(n *node, verb, name string) error {
 		return syscall.EIO
 	case deposal:
 		if leader := t.leader(); leader != nil {
-			t.isolate(leader, 5*fetchTimeout)
+			simcluster.Isolate(leader.Node, 5*fetchTimeout)
 		}
 	}
 	return nil
@@ -160,16 +154,13 @@ func (t *Trial) beforeChange(n *node, verb, name string) error {
 
 // takeVictim returns the node whose process the fault has ended, once, or else nil.
 func (t *Trial) takeVictim() *node {
-	t.mu.Lock()
 	n := t.victim
-	if n == nil || n.runs() {
-		t.mu.Unlock()
+	if n == nil || n.Running() {
 		return nil
 	}
 	t.victim = nil
-	t.mu.Unlock()
 	n.stop()
-	time.Sleep(fetchTimeout / 2) // its recorder writes the last entries
+	t.Sleep(fetchTimeout / 2) // its recorder writes the last entries
 	return n
 }
 

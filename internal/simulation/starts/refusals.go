@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"path"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -24,7 +23,7 @@ func foreignLog(t *Trial) {
 	n.writeMeta(formattedWith(clusterid.OfA))
 	n.writeLog(storedLog{batches: []batch{{epoch: 1, values: metadataWith(clusterid.OfB)}}}, n.id)
 	n.start()
-	t.await("SingleID: the node exits", func() bool { return !n.runs() })
+	t.await("SingleID: the node exits", func() bool { return !n.Running() })
 	t.require(n.said("the log has cluster id"), "the node has exited for another reason")
 	t.require(storedIDs(n.Disk())[0] == idText(clusterid.OfA), "SingleID: the stored id has changed")
 }
@@ -37,9 +36,9 @@ func wrongPeer(t *Trial) {
 	t.must(other.format(clusterid.OfB))
 	other.start()
 	startQuorum(t, ours)
-	time.Sleep(2 * deadline)
+	t.Sleep(2 * deadline)
 	t.converge(ours...)
-	t.require(other.runs() && other.readBatches(0) == nil, "the other cluster's voter has exited, or has records")
+	t.require(other.Running() && other.readBatches(0) == nil, "the other cluster's voter has exited, or has records")
 }
 
 // foreignRequests sends a leader each request that has a cluster id.
@@ -61,7 +60,7 @@ func refusesDirectories(mistake func(*node)) func(*Trial) {
 		n.writeMeta(formattedWith(clusterid.OfA))
 		mistake(n)
 		n.start()
-		t.await("StartTable: the node exits", func() bool { return !n.runs() })
+		t.await("StartTable: the node exits", func() bool { return !n.Running() })
 	}
 }
 

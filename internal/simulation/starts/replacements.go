@@ -6,13 +6,15 @@ import (
 	"path"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/metadata"
+	"github.com/quorate/quorate/impl/wire"
+	"github.com/quorate/quorate/internal/simulation/simcluster/controllers"
+	"github.com/quorate/quorate/internal/simulation/simhost"
 	"github.com/quorate/quorate/spec/clusterid"
 )
 
@@ -145,12 +147,8 @@ func (r *Replacement) form(dynamic bool) {
 	}
 	r.catchUp()
 	if dynamic {
-		var servers []string
-		for _, n := range r.voters {
-			servers = append(servers, n.addr())
-		}
 		for i, n := range r.voters {
-			n.settings[serversKey] = strings.Join(servers, ",")
+			n.setServer(r.voters...)
 			if i > 0 {
 				r.perform(addVoterRequest(n))
 			}
@@ -173,7 +171,7 @@ func (r *Replacement) catchUp() { r.converge(r.voters...) }
 func (r *Replacement) end(nodes ...*node) {
 	for _, n := range nodes {
 		if r.oneIn(2) || r.steady {
-			n.process.Load().Kill()
+			n.Process.Kill()
 		}
 		n.stop()
 	}
@@ -198,12 +196,13 @@ func (r *Replacement) splitRecordings() {
 		r.must(r.World.Shared.Rename(file, path.Join(RecordingDir, EarlyPrefix+path.Base(file))))
 		r.await("the recording continues", func() bool {
 			r.write()
-			return !n.runs() || fs.Exists(r.World.Shared, file)
+			return !n.Running() || fs.Exists(r.World.Shared, file)
 		})
 	}
 }
 
 func (r *Replacement) wipe(n *node) {
+	n.ExpectDamage()
 	for _, dir := range dirs {
 		r.must(fs.RemoveAll(n.Disk(), dir))
 	}
@@ -232,23 +231,11 @@ func (r *Replacement) loseMajority(replace func(*node)) {
 		replace = func(n *node) {
 			r.wipe(n)
 			for _, dir := range dirs {
-				n.copyFrom(backup, dir)
+				r.must(simhost.Copy(n.Disk(), dir, backup, dir))
 			}
 		}
 	}
 	r.lose(r.voters[:r.Voters/2+1], func() { replace(victim) })
-}
-
-func (n *node) copyFrom(disk fs.FS, name string) {
-	children, notDir := disk.List(name)
-	if notDir != nil {
-		content, err := fs.ReadFile(disk, name)
-		n.t.must(err)
-		n.writeFile(name, content)
-	}
-	for _, child := range children {
-		n.copyFrom(disk, path.Join(name, child))
-	}
 }
 
 func (r *Replacement) reformatMajority() {
@@ -321,43 +308,28 @@ func (r *Replacement) replaceEach(dynamic bool, replace func(*node)) {
 	}
 }
 
-// The client writes each register once. They are subscriptions to client metrics, which a controller also lets it read.
-const registerKey, registerValue = "interval.ms", "1234"
+// The client writes each register once.
+const registerValue = "1234"
 
 func (r *Replacement) writeSome() {
 	for range 1 + r.random.IntN(8) {
-		r.perform(&kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
-			ResourceType: kmsg.ConfigResourceTypeClientMetrics, ResourceName: strconv.Itoa(r.acknowledged),
-			Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: registerKey, Value: new(registerValue)}},
-		}}})
+		r.perform(controllers.WriteRegister(strconv.Itoa(r.acknowledged), registerValue))
 		r.acknowledged++
 	}
-	time.Sleep(time.Duration(r.random.Int64N(int64(poll))))
+	r.Sleep(time.Duration(r.random.Int64N(int64(poll))))
 }
 
 // readAll counts the lost writes.
 func (r *Replacement) readAll() {
-	q := new(kmsg.DescribeConfigsRequest)
+	var names []string
 	for register := range r.acknowledged {
-		q.Resources = append(q.Resources, kmsg.DescribeConfigsRequestResource{
-			ResourceType: kmsg.ConfigResourceTypeClientMetrics, ResourceName: strconv.Itoa(register), ConfigNames: []string{registerKey},
-		})
+		names = append(names, strconv.Itoa(register))
 	}
-	isWritten := func(c kmsg.DescribeConfigsResponseResourceConfig) bool {
-		return c.Value != nil && *c.Value == registerValue
-	}
-	for _, register := range r.perform(q).(*kmsg.DescribeConfigsResponse).Resources {
-		if !slices.ContainsFunc(register.Configs, isWritten) {
-			r.Lost++
-		}
-	}
-	fmt.Fprintf(&r.Log, "CLIENT: %d of %d acknowledged writes are lost\n", r.Lost, r.acknowledged)
+	r.Lost = r.acknowledged - len(controllers.RegisterValues(r.perform(controllers.ReadRegisters(names...))))
+	r.Logf("%d of %d acknowledged writes are lost", r.Lost, r.acknowledged)
 }
 
 // epoch returns the epoch that the leader reports.
 func (r *Replacement) epoch() int32 {
-	q := &kmsg.DescribeQuorumRequest{Topics: []kmsg.DescribeQuorumRequestTopic{{
-		Topic: "__cluster_metadata", Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}},
-	}}}
-	return r.perform(q).(*kmsg.DescribeQuorumResponse).Topics[0].Partitions[0].LeaderEpoch
+	return r.perform(wire.DescribeQuorumRequest()).(*kmsg.DescribeQuorumResponse).Topics[0].Partitions[0].LeaderEpoch
 }

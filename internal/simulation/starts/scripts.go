@@ -4,13 +4,14 @@ import (
 	"path"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/metaprops"
+	"github.com/quorate/quorate/internal/simulation/simcluster"
+	"github.com/quorate/quorate/internal/simulation/simcluster/controllers"
 	"github.com/quorate/quorate/spec/clusterid"
 )
 
@@ -89,8 +90,7 @@ func (t *Trial) newObserver(server *node) *node {
 
 // keepLittle makes a node take a snapshot after every few records, and delete all older files.
 func (n *node) keepLittle() {
-	n.settings["metadata.log.max.record.bytes.between.snapshots"] = 512
-	n.settings["internal.metadata.log.segment.bytes"] = 512
+	n.settings.LogBytes(512)
 	n.settings["metadata.max.retention.bytes"] = 1
 	n.settings["quorate.catchup.max.bytes"] = 1
 	n.settings["controller.quorum.fetch.snapshot.max.bytes"] = 512
@@ -121,7 +121,7 @@ func formatAndStart(t *Trial, n *node) {
 	t.disarm()
 	if t.takeVictim() != nil {
 		n.start()
-		t.await("the node exits or registers", func() bool { return !n.runs() || n.said("msg=registered") })
+		t.await("the node exits or registers", func() bool { return !n.Running() || n.said("msg=registered") })
 		n.stop()
 		err = n.format(clusterid.OfA)
 	}
@@ -153,7 +153,7 @@ func discover(t *Trial) {
 	n.start()
 	t.awaitRegistered(n)
 	t.converge(leader, n)
-	time.Sleep(2 * fetchTimeout)
+	t.Sleep(2 * fetchTimeout)
 }
 
 // discoverElsewhere starts a broker at another cluster after its interruption. It belongs to the first once any
@@ -165,7 +165,7 @@ func discoverElsewhere(t *Trial) {
 	n := t.newNode(4)
 	n.setBroker()
 	n.setServer(first.startFormatted(clusterid.OfA))
-	n.BeforeChange(func(verb, name string) error {
+	n.onChange(func(verb, name string) error {
 		if strings.HasPrefix(name, logDir) { // its replica starts
 			t.disarm()
 		}
@@ -173,7 +173,7 @@ func discoverElsewhere(t *Trial) {
 	})
 	t.arm(n)
 	n.start()
-	time.Sleep(deadline)
+	t.Sleep(deadline)
 	t.takeVictim()
 	n.stop()
 	first.stop() // the log may have its address
@@ -184,8 +184,8 @@ func discoverElsewhere(t *Trial) {
 	}
 	n.setServer(second.startFormatted(clusterid.OfB))
 	n.start()
-	t.await("the node exits or registers", func() bool { return !n.runs() || n.said("msg=registered") })
-	t.require(n.runs() != hasID, "it had an id: %t, and is admitted to another cluster: %t", hasID, n.runs())
+	t.await("the node exits or registers", func() bool { return !n.Running() || n.said("msg=registered") })
+	t.require(n.Running() != hasID, "it had an id: %t, and is admitted to another cluster: %t", hasID, n.Running())
 	t.require(storedIDs(n.Disk()) == [...]string{want, want}, "it has stored %q, want %s", storedIDs(n.Disk()), want)
 }
 
@@ -225,7 +225,7 @@ func upgrade(t *Trial) {
 	leader.settings["quorate.format.release.version"] = metadata.LatestProduction
 	n := t.newObserver(leader.startFormatted(clusterid.OfA))
 	n.start()
-	time.Sleep(fetchTimeout)
+	t.Sleep(fetchTimeout)
 	p, err := metaprops.Read(n.Disk(), dirs[0])
 	t.require(err == nil && p.Version == 2 && p.ClusterID == "", "a node that waits for its id has %+v: %v", p, err)
 	t.arm(leader, n)
@@ -335,7 +335,7 @@ func bootstrapQuorum(t *Trial, settings int) {
 		n.writeZero(zero)
 	}
 	voters[0].start()
-	time.Sleep(fetchTimeout / 2)
+	t.Sleep(fetchTimeout / 2)
 	t.require(voters[0].finalizedVersion() == 0, "ApiUnknown: a version is reported as finalized before it is committed")
 	voters[1].start()
 	voters[2].start()
@@ -346,9 +346,7 @@ func bootstrapQuorum(t *Trial, settings int) {
 
 // armAtElection arms some nodes as soon as there is a leader, before it has written a record.
 func (t *Trial) armAtElection(nodes []*node) {
-	for end := time.Now().Add(patience); t.leader() == nil; time.Sleep(time.Millisecond) {
-		t.require(time.Now().Before(end), "no leader is elected")
-	}
+	t.AwaitThat("a leader is elected", time.Millisecond, patience, func() bool { return t.leader() != nil })
 	t.arm(nodes...)
 }
 
@@ -373,21 +371,16 @@ func drawID(t *Trial) {
 // hears that this is committed, so it writes a bootstrap, which nobody receives. An interruption at the leader's own write is
 // usually too late for that, since the records are already on their way. The leaders come back in order, and far apart.
 func (t *Trial) muteLeaders(voters []*node, count int) {
-	var mu sync.Mutex
 	var muted []*node
 	mute := func(leader *node) {
-		mu.Lock()
-		defer mu.Unlock()
 		if len(muted) == count || slices.Contains(muted, leader) {
 			return
 		}
 		muted = append(muted, leader)
-		for _, other := range voters {
-			leader.Cut(other.Computer, time.Duration(len(muted))*10*fetchTimeout)
-		}
+		simcluster.Mute(leader.Node, time.Duration(len(muted))*10*fetchTimeout)
 	}
 	for _, n := range voters {
-		n.BeforeChange(func(verb, name string) error {
+		n.onChange(func(verb, name string) error {
 			leader := t.leader()
 			follows := leader != nil && leader != n
 			appends := verb == "write" && path.Ext(name) == ".log"
@@ -436,7 +429,7 @@ func discoverEarly(t *Trial) {
 	voters := t.newQuorum()
 	n := t.newObserver(voters[0])
 	n.setBroker()
-	delete(n.settings, serversKey)
+	delete(n.settings, controllers.ServersKey)
 	n.setVoters(voters...)
 	n.settings["broker.session.timeout.ms"] = deadline.Milliseconds()
 	n.start()
@@ -458,7 +451,7 @@ func upgradeInVain(t *Trial) {
 	n := t.newObserver(leader)
 	n.start()
 	t.await("the node has read the log", func() bool { return n.said("has no cluster id") })
-	leader.BeforeChange(func(string, string) error {
+	leader.onChange(func(string, string) error {
 		for _, voter := range voters {
 			leader.Cut(voter.Computer, patience)
 		}
@@ -494,14 +487,14 @@ func install(t *Trial) {
 	voters := smallQuorum(t)
 	t.perform(alterSetting(deleted, kmsg.IncrementalAlterConfigOpSet))
 	old, healed := t.leader(), time.Now().Add(isolation)
-	t.isolate(old, isolation)
+	simcluster.Isolate(old.Node, isolation)
 	_, err := old.ask(withMoreSettings(alterSetting(uncommitted, kmsg.IncrementalAlterConfigOpSet)))
 	t.require(err != nil && old.hasSetting(uncommitted), "an isolated leader has acknowledged a write, or not begun it: %v", err)
 	old.ResetConnections()
 	t.perform(alterSetting(deleted, kmsg.IncrementalAlterConfigOpDelete))
 	t.writeUntilTrimmed(t.leader())
 
-	time.Sleep(time.Until(healed))
+	t.Sleep(time.Until(healed))
 	t.arm(old)
 	t.await("the former leader catches up", func() bool { return old.hasSetting(t.written[len(t.written)-1]) })
 	t.converge(voters...)

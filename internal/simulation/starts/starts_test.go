@@ -20,7 +20,7 @@ func TestEndedTrialIsFreed(t *testing.T) {
 			n.start()
 			t.awaitRegistered(n)
 		})
-		require.NoError(t, trial.Failure)
+		require.Nil(t, trial.Failure)
 		return weak.Make(trial)
 	}
 	first := startAndStop()

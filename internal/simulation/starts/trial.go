@@ -2,14 +2,15 @@ package starts
 
 import (
 	"bytes"
-	"cmp"
 	"fmt"
-	"log/slog"
+	"runtime"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/internal/simulation/simcluster"
+	"github.com/quorate/quorate/internal/simulation/simcluster/controllers"
 	"github.com/quorate/quorate/internal/simulation/simhost"
 )
 
@@ -26,24 +27,20 @@ const (
 // RecordingDir has the recordings of a trial, on [simhost.World].Shared.
 const RecordingDir = simhost.SharedDir + "/run"
 
-const keyFile = simhost.SharedDir + "/trace.key"
-
 // Trial is one run, in a world of its own.
 type Trial struct {
+	// Cluster has the trial's world, and its failure unless the programs have done what the specification says.
+	*simcluster.Cluster
 	// Group names its subject, and Name its disk or its fault.
 	Group, Name string
-	World       *simhost.World
-	// Failure is nil if the programs have done what the specification says.
-	Failure error
 	// Log has the output of all processes.
 	Log output
 
+	driver *controllers.Driver
 	nodes  []*node
-	client *simhost.Process
 	// written has the settings whose change was acknowledged.
 	written []int
 	interruption
-	mu sync.Mutex // guards Failure and interruption
 }
 
 // output collects the lines of several goroutines.
@@ -68,89 +65,62 @@ func (o *output) Bytes() []byte {
 
 func (o *output) has(text string) bool { return bytes.Contains(o.Bytes(), []byte(text)) }
 
-// aborted is the panic that ends a failed script.
-type aborted struct{}
-
 func runTrial(seed uint64, group, name string, script func(*Trial)) *Trial {
 	t := &Trial{Group: group, Name: name}
-	slog.SetDefault(slog.New(slog.NewTextHandler(&t.Log, nil))) // controllers log there
-	err := simhost.Run(func() {
-		t.World = simhost.NewWorld(seed, simhost.Hardware{Latency: time.Millisecond, Flush: time.Millisecond, Window: 1 << 20})
-		t.client = t.World.NewComputer("client.test").Start()
-		defer t.end()
-		t.must(fs.WriteFile(t.World.Shared, keyFile, []byte(simcluster.TraceKey)))
+	hardware := simhost.Hardware{Latency: time.Millisecond, Flush: time.Millisecond, Window: 1 << 20}
+	cfg := simcluster.Config{Seed: seed, Unit: fetchTimeout, FixedHardware: &hardware, Log: &t.Log}
+	simcluster.RunScript(cfg, t.serve, func(c *simcluster.Cluster) {
+		c.TakeDefaultLogger()
+		t.Cluster, t.driver = c, controllers.NewDriver(c)
+		t.driver.OnLog = func(n *simcluster.Node, p *simhost.Process, line []byte) {
+			if p == n.Process {
+				t.nodeOf(n).output = append(t.nodeOf(n).output, line...)
+			}
+		}
 		t.must(fs.MkdirAll(t.World.Shared, RecordingDir))
 		script(t)
+		t.disarm()
+		for _, n := range t.nodes {
+			n.stop()
+		}
 	})
-	t.Failure = cmp.Or(t.Failure, err)
 	return t
-}
-
-// end stops all processes, also after a script has failed.
-func (t *Trial) end() {
-	if p := recover(); p != nil && p != (aborted{}) {
-		panic(p)
-	}
-	t.disarm()
-	for _, n := range t.nodes {
-		n.stop()
-	}
-	t.client.Kill()
-	time.Sleep(time.Minute) // for the timeouts of the last goroutines
-}
-
-// fail notes the first failure. Any goroutine may call it.
-func (t *Trial) fail(format string, args ...any) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.Failure == nil {
-		t.Failure = fmt.Errorf(format, args...)
-	}
 }
 
 // require ends the script unless a condition holds.
 func (t *Trial) require(holds bool, format string, args ...any) {
 	if !holds {
-		t.fail(format, args...)
-		panic(aborted{})
+		t.Failf(differs, format, args...)
+		runtime.Goexit()
 	}
 }
+
+// differs is the kind of a trial's own failures.
+const differs = "differs"
 
 func (t *Trial) must(err error) { t.require(err == nil, "%v", err) }
 
 // await waits for a condition. Meanwhile it starts each node again that an interruption has ended.
 func (t *Trial) await(what string, happened func() bool) {
-	for end := time.Now().Add(patience); ; time.Sleep(poll) {
+	t.AwaitThat(what, poll, patience, func() bool {
 		t.restartVictim()
-		if happened() {
-			return
-		}
-		t.require(time.Now().Before(end), "this has not happened within %v: %s", patience, what)
-	}
+		return happened()
+	})
 }
 
 // awaitRegistered waits until the running process of each node has registered, which needs a committed bootstrap.
 func (t *Trial) awaitRegistered(nodes ...*node) {
 	for _, n := range nodes {
-		t.await(fmt.Sprintf("node %d registers", n.id), func() bool { return n.runs() && n.said("msg=registered") })
+		t.await(fmt.Sprintf("node %d registers", n.id), func() bool { return n.Running() && n.said("msg=registered") })
 	}
 }
 
 // leader returns the running node that has most recently become leader and still is, or nil.
-func (t *Trial) leader() (leader *node) {
-	var latest time.Time
-	for _, n := range t.nodes {
-		if since := n.leadsSince(); since.After(latest) {
-			leader, latest = n, since
-		}
-	}
-	return leader
-}
+func (t *Trial) leader() *node { return t.nodeOf(t.driver.LoggedLeader()) }
 
-// isolate holds back the packets between a node and all others for some time. The client still reaches it.
-func (t *Trial) isolate(n *node, d time.Duration) {
-	for _, other := range t.nodes {
-		n.Cut(other.Computer, d)
-		other.Cut(n.Computer, d)
+func (t *Trial) nodeOf(member *simcluster.Node) *node {
+	if i := slices.Index(t.Nodes, member); i >= 0 {
+		return t.nodes[i]
 	}
+	return nil
 }

@@ -54,7 +54,7 @@ func (k *Program) actions() []simcluster.Action {
 func (k *Program) upgrade(feature string, level int16) error {
 	k.quiet = true
 	defer func() { k.quiet = false }()
-	update := k.raiseFeature(feature, level)
+	update := RaiseFeature(feature, level, k.c.Unit)
 	response, err := k.ask(update)
 	if errors.Is(err, kerr.InvalidUpdateVersion) {
 		for _, q := range differential.Departures() {
@@ -99,7 +99,7 @@ func (k *Program) ban(_ simcluster.Random, n *simcluster.Node) {
 	k.quiet = true // a script could replace the configuration
 	defer func() { k.quiet = false }()
 	c.Until("ban a computer", func() error {
-		_, err := k.ask(setConfig(kmsg.ConfigResourceTypeBroker, "", "max.connections.per.ip.overrides", ips[0].String()+":0"))
+		_, err := k.ask(SetConfig(kmsg.ConfigResourceTypeBroker, "", "max.connections.per.ip.overrides", ips[0].String()+":0"))
 		if err == nil {
 			err = c.Probe(n)
 		}

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"slices"
-	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -64,15 +63,13 @@ func (d *decisions) apply(host any, batches []byte) {
 
 // called keeps a request to an address. Call returned with its outcome.
 func (d *decisions) called(addr string, q kmsg.Request) (returned func(kmsg.Response, error)) {
-	name, _, _ := strings.Cut(addr, ":")
-	i := slices.IndexFunc(d.c.Nodes, func(n *simcluster.Node) bool { return n.Name == name })
-	if i < 0 || d.ended {
+	n, h := nodeAt(d.c, addr), &d.history
+	if n == nil || d.ended {
 		return func(kmsg.Response, error) {}
 	}
 	if beat, ok := q.(*kmsg.BrokerHeartbeatRequest); ok {
 		q = new(*beat) // its sender may change it
 	}
-	n, h := d.c.Nodes[i], &d.history
 	now := func() position {
 		if n.Process == nil || d.applying[n.Process] == nil {
 			return position{epoch: -1}

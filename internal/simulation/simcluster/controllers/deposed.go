@@ -3,8 +3,6 @@ package controllers
 import (
 	"fmt"
 
-	"github.com/twmb/franz-go/pkg/kmsg"
-
 	"github.com/quorate/quorate/internal/simulation/simcluster"
 )
 
@@ -24,9 +22,9 @@ func (k *Program) deposeLeader() {
 	leader, outage := c.Node(int(before.LeaderID)), outageUnits*c.Unit
 	healed := c.Now() + outage
 	c.Logf("isolating node %d with a write", leader.ID)
-	c.Partition([]*simcluster.Node{leader}, outage)
-	write := setConfig(kmsg.ConfigResourceTypeClientMetrics, "written-once", registerKey, fmt.Sprint(lowestValue))
-	if _, err := k.send(leader.Addr(), write); err == nil {
+	simcluster.Isolate(leader, outage)
+	write := WriteRegister("written-once", fmt.Sprint(lowestValue))
+	if _, err := k.Send(leader.Addr(), write); err == nil {
 		c.Failf("lost", "node %d has acknowledged a write, although it could reach no other voter", leader.ID)
 	}
 	c.Sleep(healed - c.Now())

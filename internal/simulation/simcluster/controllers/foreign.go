@@ -44,7 +44,7 @@ func (k *Program) sendForeign(r simcluster.Random, n *simcluster.Node) {
 	k.c.Await(n)
 	process, from := n.Process, simcluster.Pick(r, k.c.VoterNodes()...)
 	for _, q := range ForeignRequests(int32(from.ID), int32(n.ID)) {
-		response, err := k.send(n.Addr(), q)
+		response, err := k.Send(n.Addr(), q)
 		switch {
 		case response == nil || n.Process != process: // a node that is starting may refuse for another reason
 			return

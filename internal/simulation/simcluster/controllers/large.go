@@ -65,8 +65,8 @@ func largeConfigs(r simcluster.Random, size int) kmsg.Request {
 		value := fmt.Sprintf("m%x", r.Uint64())
 		value += strings.Repeat("x", max(0, min(size, maxValue)-len(value)))
 		size -= len(value)
-		one := setConfig(kmsg.ConfigResourceTypeClientMetrics, fmt.Sprint("large-", resource), "metrics", value)
-		q.Resources = append(q.Resources, one.(*kmsg.IncrementalAlterConfigsRequest).Resources...)
+		one := SetConfig(kmsg.ConfigResourceTypeClientMetrics, fmt.Sprint("large-", resource), "metrics", value)
+		q.Resources = append(q.Resources, one.Resources...)
 	}
 	return q
 }

@@ -35,7 +35,7 @@ func (k *Program) askForLeader(n *simcluster.Node, p *simhost.Process) {
 	fetch := firstFetch()
 	for wait := k.c.Hardware.Flush; !p.Dead() && wait < k.c.Unit; wait += wait / 2 {
 		k.c.Sleep(wait)
-		response, _ := k.send(n.Addr(), fetch)
+		response, _ := k.Send(n.Addr(), fetch)
 		r, ok := response.(*kmsg.FetchResponse)
 		if !ok || len(r.Topics) == 0 {
 			continue

@@ -92,17 +92,14 @@ func (k *Program) moveRecording(n *simcluster.Node) {
 
 // startOtherCluster runs a cluster of one voter, with this one's credentials and the node id of its leader.
 func (k *Program) startOtherCluster(r simcluster.Random) *simhost.Computer {
-	c, s := k.c, maps.Clone(k.settings)
-	addr := fmt.Sprint(otherHost, ":", simcluster.Port)
-	s["node.id"], s["process.roles"], s["controller.quorum.bootstrap.servers"] = max(k.leader, 1), "controller", addr
-	s["controller.listener.names"], s["listeners"], s["quorate.format"] = listenerName, listenerName+"://"+addr, config.FormatBootstrap
-	s["quorate.format.release.version"] = simcluster.Pick(r, "4.1", "4.1", metadata.ClusterIDVersion.String())
-	s["unstable.feature.versions.enable"] = true
-	traces := path.Join(simhost.SharedDir, OtherTraceDir)
+	c, traces := k.c, path.Join(simhost.SharedDir, OtherTraceDir)
 	c.Must(fs.MkdirAll(c.World.Shared, traces))
-	s["quorate.trace.file"], s["quorate.trace.key.file"] = path.Join(traces, "leader.events"), keyFile
 	computer := c.World.NewComputer(otherHost)
-	c.Must(fs.WriteFile(computer.Disk(), configFile, render(s)))
+	n := &simcluster.Node{ID: max(k.leader, 1), Name: otherHost, Computer: computer}
+	s := maps.Clone(k.settings).Controller(n).Quorum(true, n).Record(path.Join(traces, "leader.events"))
+	s["quorate.format"], s[UnstableKey] = config.FormatBootstrap, true
+	s[ReleaseKey] = simcluster.Pick(r, "4.1", "4.1", metadata.ClusterIDVersion.String())
+	k.Configure(n, s)
 	c.Go(func() {
 		for ; ; c.Sleep(c.Unit / 4) {
 			if computer.IsOff() {

@@ -1,26 +1,19 @@
 // Package controllers runs kraftd in a simulated cluster, from its configuration file on.
 //
-// The simulation sees a node as an operator does: through its exit code, Kafka's protocol and its HTTP probes. Clients
+// The simulation sees a node as an operator does: through its exit code, its log, Kafka's protocol and its HTTP probes.
+// [Driver] starts the nodes of every schedule, and is their client. [Program] adds what a random run needs. Its clients
 // use configurations as registers (registers.go). Scripted brokers and administrators send every other kind of
 // request (scripts.go).
 package controllers
 
 import (
-	"bytes"
-	"context"
-	"errors"
 	"fmt"
-	"io"
 	"time"
 
-	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/kraftd"
-	"github.com/quorate/quorate/internal/shared/client"
-	"github.com/quorate/quorate/internal/shared/cmdline"
 	"github.com/quorate/quorate/internal/shared/differential"
-	"github.com/quorate/quorate/internal/shared/host"
 	"github.com/quorate/quorate/internal/simulation/simcluster"
 	"github.com/quorate/quorate/internal/simulation/simhost"
 )
@@ -30,16 +23,11 @@ type Program struct {
 	// Discovery draws only setups that suit [Program.AddNewcomers].
 	Discovery bool
 
+	*Driver
 	setup
-	c      *simcluster.Cluster
-	random simcluster.Random
-	// dialer connects from the computer of the clients, which has no faults.
-	dialer client.Dialer
-	idle   map[string][]*client.Conn // by address
-	// responseTime is that of the latest response. It excludes a new connection, whose login takes several round trips.
-	responseTime time.Duration
-	leader       int
-	servedEra    int // the last in which a replica has run
+	random    simcluster.Random
+	leader    int
+	servedEra int // the last in which a replica has run
 
 	formatted  map[*simcluster.Node]bool // by kraftd format
 	mustFormat map[*simcluster.Node]bool // start has refused to do it
@@ -58,14 +46,15 @@ type Program struct {
 
 // Begin implements [simcluster.Program].
 func (k *Program) Begin(c *simcluster.Cluster) []simcluster.Action {
-	k.c, k.random, k.leader, k.idle = c, c.Random.Fork(), -1, map[string][]*client.Conn{}
+	k.Driver, k.random, k.leader = NewDriver(c), c.Random.Fork(), -1
+	k.OnServing, k.OnRequest = k.noteServing, k.noteRequest
 	k.formatted, k.mustFormat, k.brokers = map[*simcluster.Node]bool{}, map[*simcluster.Node]bool{}, map[*simcluster.Node]bool{}
 	c.Environ = []string{"CLUSTER_ID=" + differential.ClusterID}
 	k.silentUntil, k.newcomers = map[int32]time.Duration{}, map[*simcluster.Node]newcomer{}
 	k.decisions.begin(c)
 	k.history.c, k.topicNames = c, map[[16]byte]string{}
 	k.drawSetup()
-	k.dialer = k.newDialer(c.Start(c.World.NewComputer("clients.test")).Host)
+	k.dialer = k.newDialer(k.dialer.Host)
 	for id := range registerClients {
 		r := k.random.Fork()
 		c.Go(func() { k.useRegisters(r, id) })
@@ -84,7 +73,7 @@ func (k *Program) Serve(n *simcluster.Node, p *simhost.Process) error {
 		k.brokers[n] = !n.Voter && (!k.dynamic || k.random.OneIn(2))
 	}
 	n.Peers = simcluster.Addrs(k.c.VoterNodes())
-	k.c.Must(fs.WriteFile(n.Computer.Disk(), configFile, k.properties(n)))
+	k.Configure(n, k.properties(n))
 	if k.needsFormat(n) {
 		if err := k.format(n, p); err != nil {
 			return err
@@ -93,22 +82,10 @@ func (k *Program) Serve(n *simcluster.Node, p *simhost.Process) error {
 	if !k.brokers[n] {
 		k.c.Go(func() { k.askForLeader(n, p) })
 	}
-	mayJoinOther := k.newcomers[n].listsOther
-	if !mayJoinOther {
+	if !k.newcomers[n].listsOther {
 		k.decisions.started(p)
 	}
-	serving := writerFunc(func(line []byte) {
-		if bytes.Contains(line, []byte(" serves ")) {
-			k.c.Locked(func() {
-				k.c.Serving(n, p)
-				k.servedEra = k.c.Era
-				if mayJoinOther && hasOurID(n) {
-					k.decisions.started(p)
-				}
-			})
-		}
-	})
-	err := k.c.CallIn(p, 0, func(context.Context) error { return start(p, serving, k.c.Output(p)) })
+	err := k.Start(n, p)
 	switch {
 	case err == nil || p.Dead():
 		return nil
@@ -123,30 +100,20 @@ func (k *Program) Serve(n *simcluster.Node, p *simhost.Process) error {
 	return err
 }
 
-// start runs kraftd start, and returns the error with which it exits.
-func start(p *simhost.Process, stdout, stderr io.Writer, flags ...string) (err error) {
-	cmd := kraftd.StartCommand()
-	cmd.SetContext(host.NewContext(context.Background(), p.Host))
-	run := cmd.RunE
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		err = run(cmd, args)
-		return err
+func (k *Program) noteServing(n *simcluster.Node, p *simhost.Process) {
+	k.servedEra = k.c.Era
+	if k.decisions.applying[p] == nil && hasOurID(n) { // it might have joined the other cluster
+		k.decisions.started(p)
 	}
-	code := cmdline.Run(cmd, append([]string{"--config", configFile}, flags...), stdout, stderr)
-	if code == 0 {
-		return nil
-	}
-	if exit := (cmdline.Exit{}); errors.As(err, &exit) {
-		err = exit.Err
-	}
-	return fmt.Errorf("exit code %d: %w", code, err)
 }
 
-type writerFunc func(line []byte)
-
-func (w writerFunc) Write(line []byte) (int, error) {
-	w(line)
-	return len(line), nil
+// noteRequest keeps a request for the judge of decisions, and for the history.
+func (k *Program) noteRequest(addr string, q kmsg.Request) func(kmsg.Response, error) {
+	decided, topicsReturned := k.decisions.called(addr, q), k.recordTopics(q)
+	return func(response kmsg.Response, err error) {
+		decided(response, err)
+		topicsReturned(response, err)
+	}
 }
 
 // Trouble implements [simcluster.Program].

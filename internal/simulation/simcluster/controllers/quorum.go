@@ -32,7 +32,7 @@ func (k *Program) describe() (quorum, error) {
 	q := quorum{r.Topics[0].Partitions[0], map[int]string{}}
 	for _, n := range r.Nodes {
 		for _, l := range n.Listeners {
-			if l.Name == listenerName {
+			if l.Name == ListenerName {
 				q.addrs[int(n.NodeID)] = fmt.Sprint(l.Host, ":", l.Port)
 			}
 		}
@@ -141,11 +141,9 @@ func (k *Program) Promote(n *simcluster.Node) error {
 	if listed {
 		return k.remove(voter)
 	}
-	_, err = k.ask(&kmsg.AddRaftVoterRequest{
-		ClusterID: new(differential.ClusterID), TimeoutMillis: int32(k.c.Unit.Milliseconds()), AckWhenCommitted: true,
-		VoterID: int32(n.ID), VoterDirectoryID: directory,
-		Listeners: []kmsg.AddRaftVoterRequestListener{{Name: listenerName, Host: n.Name, Port: simcluster.Port}},
-	})
+	add := AddVoter(n, directory, k.c.Unit)
+	add.ClusterID = new(differential.ClusterID)
+	_, err = k.ask(add)
 	return err
 }
 

@@ -18,7 +18,7 @@ import (
 
 // storageOf returns the settings of a node that kraftd backup and kraftd recover read.
 func (k *Program) storageOf(n *simcluster.Node) node.Config {
-	cfg := node.Config{ID: core.ReplicaID(n.ID), Dir: simcluster.DataDir, ListenerName: listenerName, Advertised: n.Addr()}
+	cfg := node.Config{ID: core.ReplicaID(n.ID), Dir: simcluster.DataDir, ListenerName: ListenerName, Advertised: n.Addr()}
 	if !k.dynamic {
 		for _, v := range k.c.VoterNodes() {
 			cfg.Voters = append(cfg.Voters, node.Voter{ID: core.ReplicaID(v.ID), Addr: v.Addr()})

@@ -8,22 +8,15 @@ import (
 	"github.com/quorate/quorate/internal/simulation/simcluster"
 )
 
-func (k *Program) raiseFeature(feature string, level int16) *kmsg.UpdateFeaturesRequest {
-	return &kmsg.UpdateFeaturesRequest{
-		TimeoutMillis:  int32(k.c.Unit.Milliseconds()),
-		FeatureUpdates: []kmsg.UpdateFeaturesRequestFeatureUpdate{{Feature: feature, MaxVersionLevel: level, UpgradeType: 1}},
-	}
-}
-
 // askIsolated cuts a voter off from the other nodes, and sends it a request that writes nothing. It may believe that it
 // leads, but cannot prove that, so it must not answer from its state.
 func (k *Program) askIsolated(r simcluster.Random, n *simcluster.Node) {
-	validate := k.raiseFeature("group.version", 0)
+	validate := RaiseFeature("group.version", 0, k.c.Unit)
 	validate.ValidateOnly, validate.FeatureUpdates[0].UpgradeType = true, 2
-	q := simcluster.Pick[kmsg.Request](r, validate, new(kmsg.ListPartitionReassignmentsRequest), describeRegister(0))
+	q := simcluster.Pick[kmsg.Request](r, validate, new(kmsg.ListPartitionReassignmentsRequest), ReadRegisters(registerName(0)))
 	k.c.Await(n) // so that it knows of the other voters
-	k.c.Partition([]*simcluster.Node{n}, requestUnits*k.c.Unit)
-	if _, err := k.send(n.Addr(), q); err == nil {
+	simcluster.Isolate(n, requestUnits*k.c.Unit)
+	if _, err := k.Send(n.Addr(), q); err == nil {
 		k.c.Failf("rejected", "node %d has answered %s, although it could reach no other voter", n.ID, kmsg.NameForKey(q.Key()))
 	}
 }
@@ -39,7 +32,7 @@ var badSettings = []struct{ name, value string }{
 // misconfigure requests one of the bad settings. The mirror checks the outcome.
 func (k *Program) misconfigure(r simcluster.Random, _ *simcluster.Node) {
 	s := simcluster.Pick(r, badSettings...)
-	k.ask(setConfig(kmsg.ConfigResourceTypeBroker, "", s.name, s.value))
+	k.ask(SetConfig(kmsg.ConfigResourceTypeBroker, "", s.name, s.value))
 }
 
 // badSetting returns the name of a bad setting in the metadata, or "".

@@ -5,18 +5,12 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kmsg"
-
 	"github.com/quorate/quorate/checker/linear"
 	"github.com/quorate/quorate/internal/simulation/simcluster"
 )
 
-// A register is the interval of a client metrics subscription. Each write has a new value.
-const (
-	registerCount, registerClients = 8, 2
-	registerKey                    = "interval.ms"
-	lowestValue                    = 100
-)
+// Each write of a register has a new value.
+const registerCount, registerClients = 8, 2
 
 func registerName(register int) string { return fmt.Sprint("register-", register) }
 
@@ -36,18 +30,11 @@ func (k *Program) rush(r simcluster.Random, _ *simcluster.Node, number int) {
 	}
 }
 
-func setConfig(kind kmsg.ConfigResourceType, resource, key, value string) kmsg.Request {
-	return &kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
-		ResourceType: kind, ResourceName: resource,
-		Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: key, Value: &value}},
-	}}}
-}
-
 func (k *Program) write(client, register int) error {
 	k.writes++
 	value := strconv.Itoa(lowestValue + k.writes)
 	op := k.history.begin(client, registerName(register), linear.KeyValueOp{Kind: linear.Put, Value: value})
-	_, err := k.ask(setConfig(kmsg.ConfigResourceTypeClientMetrics, registerName(register), registerKey, value))
+	_, err := k.ask(WriteRegister(registerName(register), value))
 	k.history.end(op, err)
 	if err == nil {
 		k.c.Counts[simcluster.AcknowledgedWrites]++
@@ -63,24 +50,11 @@ func (k *Program) writeBound() simcluster.Bound {
 	return simcluster.Bound{Flushes: 4, Trips: 4, Linger: 2 * linger} // both commits linger
 }
 
-func describeRegister(register int) kmsg.Request {
-	return &kmsg.DescribeConfigsRequest{Resources: []kmsg.DescribeConfigsRequestResource{{
-		ResourceType: kmsg.ConfigResourceTypeClientMetrics, ResourceName: registerName(register), ConfigNames: []string{registerKey},
-	}}}
-}
-
 func (k *Program) read(client, register int) error {
 	op := k.history.begin(client, registerName(register), linear.KeyValueOp{Kind: linear.Get})
-	response, err := k.ask(describeRegister(register))
-	if err != nil {
-		return err
+	response, err := k.ask(ReadRegisters(registerName(register)))
+	if err == nil {
+		k.history.observe(op, RegisterValues(response)[registerName(register)])
 	}
-	value := ""
-	for _, c := range response.(*kmsg.DescribeConfigsResponse).Resources[0].Configs {
-		if c.Source != kmsg.ConfigSourceDefaultConfig {
-			value = *c.Value
-		}
-	}
-	k.history.observe(op, value)
-	return nil
+	return err
 }

@@ -9,67 +9,12 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/quorate/quorate/impl/sasl"
-	"github.com/quorate/quorate/impl/wire"
-	"github.com/quorate/quorate/internal/shared/client"
 	"github.com/quorate/quorate/internal/simulation/simcluster"
 )
-
-// requestUnits limits a request.
-const requestUnits = 2
-
-// errNotSent marks the failure of a request that cannot have had an effect.
-var errNotSent = errors.New("the request was not sent")
-
-// send sends a request to an address. The error includes the first one in the response, as a *kerr.Error.
-func (k *Program) send(addr string, q kmsg.Request) (kmsg.Response, error) {
-	return k.sendWithin(requestUnits*k.c.Unit, addr, q)
-}
-
-func (k *Program) sendWithin(timeout time.Duration, addr string, q kmsg.Request) (response kmsg.Response, err error) {
-	var conn *client.Conn
-	if idle := k.idle[addr]; len(idle) > 0 {
-		conn, k.idle[addr] = idle[len(idle)-1], idle[:len(idle)-1]
-	}
-	returned, topicsReturned := k.decisions.called(addr, q), k.recordTopics(q)
-	var sent time.Time
-	err = k.c.Call(0, func(context.Context) error {
-		deadline := time.Now().Add(timeout)
-		if conn == nil {
-			conn, err = k.dialer.Dial(addr, deadline)
-			if err != nil {
-				return fmt.Errorf("%w: %s %w", errNotSent, addr, err)
-			}
-		}
-		conn.SetDeadline(deadline)
-		sent = time.Now()
-		response, err = conn.Ask(q)
-		if err != nil {
-			conn.Close()
-		}
-		return err
-	})
-	returned(response, err)
-	topicsReturned(response, err)
-	if err != nil {
-		for _, idle := range k.idle[addr] { // they have probably failed too
-			idle.Close()
-		}
-		delete(k.idle, addr)
-		return nil, err
-	}
-	k.idle[addr], k.responseTime = append(k.idle[addr], conn), time.Since(sent)
-	return response, kerr.ErrorForCode(int16(wire.FirstError(response)))
-}
-
-func notLeader(err error) bool {
-	return errors.Is(err, kerr.NotController) || errors.Is(err, kerr.NotLeaderForPartition)
-}
 
 // ask sends a request to the node that has led last, or else to each controller until one leads.
 func (k *Program) ask(q kmsg.Request) (response kmsg.Response, err error) {
@@ -86,7 +31,7 @@ func (k *Program) ask(q kmsg.Request) (response kmsg.Response, err error) {
 		if k.twoListeners && k.plain() && q.Key() != int16(kmsg.DescribeQuorum) && k.random.OneIn(4) {
 			addr = n.Name + adminPort
 		}
-		response, err = k.send(addr, q)
+		response, err = k.Send(addr, q)
 		if response != nil && !notLeader(err) {
 			k.leader = n.ID
 		} else if k.leader == n.ID {

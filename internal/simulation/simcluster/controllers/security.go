@@ -28,7 +28,7 @@ func (k *Program) drawSecurity() {
 		s["listener.name.controller.plain.sasl.jaas.config"] = "org.apache.kafka.common.security.plain.PlainLoginModule required " +
 			`username="node" password="secret" user_node="secret";`
 	}
-	s["listener.security.protocol.map"] = listenerName + ":" + protocol + ",ADMIN:PLAINTEXT,PLAINTEXT:PLAINTEXT"
+	s["listener.security.protocol.map"] = ListenerName + ":" + protocol + ",ADMIN:PLAINTEXT,PLAINTEXT:PLAINTEXT"
 	if k.random.OneIn(2) {
 		s["authorizer.class.name"], s["super.users"] = "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "User:ANONYMOUS;User:node"
 		s["allow.everyone.if.no.acl.found"] = k.random.OneIn(2)
@@ -38,7 +38,7 @@ func (k *Program) drawSecurity() {
 
 // newDialer returns a client with a node's credentials, as with --command-config.
 func (k *Program) newDialer(h *host.Host) (d client.Dialer) {
-	file, err := config.Parse(configFile, k.properties(k.c.Nodes[0]))
+	file, err := config.Parse(configFile, k.properties(k.c.Nodes[0]).render())
 	if err == nil {
 		d, err = client.NewDialer(file.Client())
 	}

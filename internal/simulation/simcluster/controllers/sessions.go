@@ -1,16 +1,13 @@
 package controllers
 
 import (
-	"errors"
 	"fmt"
 	"maps"
-	"math"
 	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/internal/shared/differential"
 	"github.com/quorate/quorate/internal/simulation/simcluster"
 )
@@ -59,26 +56,7 @@ func (k *Program) checkSession() {
 
 // startSteadyBroker registers and unfences a broker, and returns its heartbeat.
 func (k *Program) startSteadyBroker() (*kmsg.BrokerHeartbeatRequest, error) {
-	id := [16]byte{steadyBrokerID, 1}
-	registration := &kmsg.BrokerRegistrationRequest{
-		BrokerID: steadyBrokerID, ClusterID: differential.ClusterID, IncarnationID: id, LogDirs: [][16]byte{id}, PreviousBrokerEpoch: -1,
-		Listeners: []kmsg.BrokerRegistrationRequestListener{{Name: "PLAINTEXT", Host: "steady.test", Port: 9092}},
-	}
-	for _, name := range append(metadata.FeatureNames(), metadata.VersionFeature, metadata.KRaftVersionFeature) {
-		feature := kmsg.BrokerRegistrationRequestFeature{Name: name, MaxSupportedVersion: int16(metadata.ClusterIDVersion)}
-		registration.Features = append(registration.Features, feature)
-	}
-	response, err := k.ask(registration)
-	if err != nil {
-		return nil, err
-	}
-	epoch := response.(*kmsg.BrokerRegistrationResponse).BrokerEpoch
-	beat := &kmsg.BrokerHeartbeatRequest{BrokerID: steadyBrokerID, BrokerEpoch: epoch, CurrentMetadataOffset: math.MaxInt32}
-	response, err = k.ask(beat)
-	if err == nil && response.(*kmsg.BrokerHeartbeatResponse).IsFenced {
-		err = errors.New("the broker has caught up, but stays fenced")
-	}
-	return beat, err
+	return StartBroker(differential.ClusterID, k.ask)
 }
 
 // beatWhileWriteWaits cuts the leader off for less than a fetch timeout, and sends it a write and then a heartbeat. The
@@ -87,7 +65,7 @@ func (k *Program) beatWhileWriteWaits(leader *simcluster.Node, beat *kmsg.Broker
 	c := k.c
 	outage := min(c.Unit, heartbeatInterval) / 2
 	healed := c.Now() + outage
-	c.Partition([]*simcluster.Node{leader}, outage)
+	simcluster.Isolate(leader, outage)
 	c.Go(func() { k.write(registerClients, 0) }) // the history has the outcome
 	c.Sleep(outage / 2)
 	_, err := k.isFenced(leader, beat)
@@ -99,7 +77,7 @@ func (k *Program) beatWhileWriteWaits(leader *simcluster.Node, beat *kmsg.Broker
 
 // isFenced sends a heartbeat, and reports whether the broker is fenced.
 func (k *Program) isFenced(leader *simcluster.Node, beat *kmsg.BrokerHeartbeatRequest) (bool, error) {
-	response, err := k.send(leader.Addr(), beat)
+	response, err := k.Send(leader.Addr(), beat)
 	if err != nil {
 		return false, err
 	}
@@ -112,6 +90,6 @@ func (k *Program) silenceBroker(r simcluster.Random, n *simcluster.Node) {
 		k.silentUntil[simcluster.Pick(r, ids...)] = k.c.Now() + sessionTimeout + r.UpTo(2*sessionTimeout)
 	}
 	if n.Running() && r.OneIn(2) {
-		n.Process.Kill()
+		simcluster.Kill(n, 0)
 	}
 }

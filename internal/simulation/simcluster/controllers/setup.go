@@ -1,19 +1,11 @@
 package controllers
 
 import (
-	"context"
-	"fmt"
-	"io"
 	"maps"
-	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/impl/config"
-	"github.com/quorate/quorate/impl/format"
-	"github.com/quorate/quorate/impl/fs"
-	"github.com/quorate/quorate/impl/kraftd"
 	"github.com/quorate/quorate/impl/metadata"
-	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/internal/shared/differential"
 	"github.com/quorate/quorate/internal/simulation/simcluster"
 	"github.com/quorate/quorate/internal/simulation/simhost"
@@ -21,13 +13,8 @@ import (
 
 const lingerKey = "controller.quorum.append.linger.ms"
 
-const (
-	configFile   = "/node.properties"
-	keyFile      = simhost.SharedDir + "/trace.key"
-	listenerName = "CONTROLLER"
-	// These are the ports of a second listener, and of the metrics.
-	adminPort, httpPort = ":9094", ":9404"
-)
+// These are the ports of a second listener, and of the metrics.
+const adminPort, httpPort = ":9094", ":9404"
 
 // creation is a documented way to create a quorum.
 type creation string
@@ -44,8 +31,8 @@ type setup struct {
 	dynamic, autoJoin      bool
 	release                string
 	twoListeners, unstable bool
-	initialVoters          string         // for -initial-controllers
-	settings               map[string]any // of all nodes
+	initialVoters          string   // for -initial-controllers
+	settings               Settings // of all nodes
 }
 
 func (k *Program) drawSetup() {
@@ -60,66 +47,45 @@ func (k *Program) drawSetup() {
 		k.release = releases[len(releases)-1-int(k.c.Seed%2)] // with and without an id in the log
 	}
 	k.unstable = !r.OneIn(3) || k.logHasClusterID()
-	logBytes, unit := simcluster.Pick(r, 2<<10, 8<<10, 1<<20), k.c.Unit.Milliseconds()
-	k.settings = map[string]any{
-		"log.dirs":                           simcluster.Pick(r, simcluster.DataDir, simcluster.DataDir+",/more"),
-		"controller.quorum.fetch.timeout.ms": unit, "controller.quorum.request.timeout.ms": unit,
-		"controller.quorum.election.timeout.ms":           unit / 2,
-		lingerKey:                                         simcluster.Pick(r, 0, 0, 25),
-		"controller.quorum.fetch.snapshot.max.bytes":      simcluster.Pick(r, 1<<10, 1<<20),
-		"metadata.max.idle.interval.ms":                   simcluster.Pick(r, 0, 500),
-		"metadata.log.max.record.bytes.between.snapshots": logBytes,
-		"internal.metadata.log.segment.bytes":             logBytes,
-		"metadata.max.retention.bytes":                    2 * logBytes,
-		"leader.imbalance.check.interval.seconds":         10,
-		"unclean.leader.election.enable":                  r.OneIn(4),
-		"delegation.token.secret.key":                     differential.TokenSecret,
-		"delegation.token.expiry.check.interval.ms":       10_000,
-		"unstable.feature.versions.enable":                k.unstable,
-		"quorate.bootstrap.checkpoint.delete":             r.OneIn(2),
-		"quorate.trace.calls":                             r.OneIn(3),
-		"quorate.trace.max.bytes":                         simcluster.Pick(r, 1<<20, 64<<20), // the first rotates, but deletes nothing in a minute
-		"quorate.format.release.version":                  k.release,
-	}
+	logBytes := simcluster.Pick(r, 2<<10, 8<<10, 1<<20)
+	k.settings = Settings{
+		"log.dirs": simcluster.Pick(r, simcluster.DataDir, simcluster.DataDir+",/more"),
+		lingerKey:  simcluster.Pick(r, 0, 0, 25),
+		"controller.quorum.fetch.snapshot.max.bytes": simcluster.Pick(r, 1<<10, 1<<20),
+		"metadata.max.idle.interval.ms":              simcluster.Pick(r, 0, 500),
+		"leader.imbalance.check.interval.seconds":    10,
+		"unclean.leader.election.enable":             r.OneIn(4),
+		"delegation.token.secret.key":                differential.TokenSecret,
+		"delegation.token.expiry.check.interval.ms":  10_000,
+		"unstable.feature.versions.enable":           k.unstable,
+		"quorate.bootstrap.checkpoint.delete":        r.OneIn(2),
+		"quorate.trace.calls":                        r.OneIn(3),
+		"quorate.trace.max.bytes":                    simcluster.Pick(r, 1<<20, 64<<20), // the first rotates, but deletes nothing in a minute
+		"quorate.format.release.version":             k.release,
+	}.LogBytes(logBytes).Timeouts(simcluster.Timeouts{Fetch: k.c.Unit, Request: k.c.Unit, Election: k.c.Unit / 2})
 	if k.c.Hostile {
 		k.drawSizes(r)
 	}
 	k.c.Logf("%+v", k.setup)
 	k.drawSecurity()
-	k.c.Must(fs.WriteFile(k.c.World.Shared, keyFile, []byte(simcluster.TraceKey)))
-	var voters []string
-	for _, n := range k.c.Nodes {
-		voters = append(voters, fmt.Sprintf("%d@%s:%s", n.ID, n.Addr(), metaprops.NewDirectoryID()))
-	}
-	k.initialVoters = strings.Join(voters, ",")
+	k.initialVoters = InitialVoters(k.c.Nodes)
 }
 
-// properties returns a node's configuration file, with the current addresses of the voters.
-func (k *Program) properties(n *simcluster.Node) []byte {
-	s := maps.Clone(k.settings)
-	s["node.id"], s["process.roles"], s["quorate.metrics.listener"] = n.ID, "controller", n.Name+httpPort
-	s["controller.listener.names"], s["listeners"] = listenerName, listenerName+"://"+n.Addr()
-	if k.brokers[n] {
-		s["process.roles"], s["listeners"] = "broker", "PLAINTEXT://"+n.Name+":9092"
-	} else if k.twoListeners {
-		s["controller.listener.names"], s["listeners"] = listenerName+",ADMIN", listenerName+"://"+n.Addr()+",ADMIN://"+adminPort
-	}
-	s["quorate.trace.file"], s["quorate.trace.key.file"] = k.c.TraceFile(n), keyFile
+// properties returns a node's configuration, with the current addresses of the voters.
+func (k *Program) properties(n *simcluster.Node) Settings {
 	voters := k.c.VoterNodes()
+	s := maps.Clone(k.settings).Controller(n).Quorum(k.dynamic, voters...).Record(k.c.TraceFile(n))
+	s["quorate.metrics.listener"] = n.Name + httpPort
+	if k.brokers[n] {
+		s.Broker(n)
+	} else if k.twoListeners {
+		s["controller.listener.names"], s["listeners"] = ListenerName+",ADMIN", ListenerName+"://"+n.Addr()+",ADMIN://"+adminPort
+	}
+	if w, ok := k.newcomers[n]; ok {
+		s[ServersKey], s[JoinKey] = strings.Join(w.servers(simcluster.Addrs(voters)), ","), 3*k.c.Unit.Milliseconds()
+	}
 	if k.dynamic {
-		servers := simcluster.Addrs(voters)
-		if w, ok := k.newcomers[n]; ok {
-			servers = w.servers(servers)
-			s["initial.broker.registration.timeout.ms"] = 3 * k.c.Unit.Milliseconds()
-		}
-		s["controller.quorum.bootstrap.servers"] = strings.Join(servers, ",")
-		s["controller.quorum.auto.join.enable"], s["quorate.auto.join.once"] = k.autoJoin && n.Voter, true
-	} else {
-		var static []string
-		for _, v := range voters {
-			static = append(static, fmt.Sprintf("%d@%s", v.ID, v.Addr()))
-		}
-		s["controller.quorum.voters"] = strings.Join(static, ",")
+		s[AutoJoinKey], s["quorate.auto.join.once"] = k.autoJoin && n.Voter, true
 	}
 	if k.creation == byBootstrap {
 		s["quorate.format"] = config.FormatAuto
@@ -127,14 +93,7 @@ func (k *Program) properties(n *simcluster.Node) []byte {
 			s["quorate.format"] = config.FormatBootstrap
 		}
 	}
-	return render(s)
-}
-
-func render(settings map[string]any) (file []byte) {
-	for _, key := range slices.Sorted(maps.Keys(settings)) {
-		file = fmt.Appendf(file, "%s=%s\n", key, strings.ReplaceAll(fmt.Sprint(settings[key]), "\n", `\n`))
-	}
-	return file
+	return s
 }
 
 // logHasClusterID reports whether new nodes learn their cluster id from the log (KIP-1262).
@@ -149,29 +108,12 @@ func (k *Program) needsFormat(n *simcluster.Node) bool {
 	return k.mustFormat[n] || k.creation != byBootstrap && !discoversID
 }
 
-// format does what kraftd format -ignore-formatted does.
 func (k *Program) format(n *simcluster.Node, p *simhost.Process) error {
-	standalone := k.creation == byStandalone && n.Founder && n.ID == 1
-	initial, dynamic := k.creation == byFormat && n.Founder, k.dynamic
-	err := k.c.CallIn(p, 0, func(context.Context) error {
-		file, err := config.LoadOn(p.Host, configFile, nil, nil)
-		if err != nil {
-			return err
-		}
-		o, err := kraftd.FormatOptions(file, differential.ClusterID, standalone)
-		o.IgnoreFormatted = true
-		switch {
-		case !dynamic || standalone || !file.Controller:
-		case initial:
-			o.Initial, err = format.ParseVoters(k.initialVoters, listenerName)
-		default:
-			o.NoInitial = true
-		}
-		if err != nil {
-			return err
-		}
-		return kraftd.Format(file, o, io.Discard, func(string) {})
-	})
+	flags := Format{ClusterID: differential.ClusterID, Standalone: k.creation == byStandalone && n.Founder && n.ID == 1}
+	if k.creation == byFormat && n.Founder {
+		flags.InitialVoters = k.initialVoters
+	}
+	err := k.Format(p, flags)
 	if err == nil && !p.Dead() {
 		k.formatted[n] = true
 	}

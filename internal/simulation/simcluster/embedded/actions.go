@@ -65,15 +65,7 @@ func (e *Program) actions() []simcluster.Action {
 // submit submits a command to a node, once, as an extra client.
 func (e *Program) submit(r simcluster.Random, n *simcluster.Node) error {
 	extra := &client{Program: e, id: e.Clients, random: r}
-	return extra.applyWithoutRetry(n, e.ledger.begin(extra.id, e.nextCommand(r)), true)
-}
-
-func (e *Program) nextCommand(r simcluster.Random) Op {
-	op := Op{Query: true}
-	for op.Query {
-		e.invoke(func() { op = e.Next(r.Rand) })
-	}
-	return op
+	return e.perform(n, extra.begin(Submit, e.Command(r, 0)))
 }
 
 // hangMachine blocks a voter's machine until another voter has executed a command. A leader must hand over for that.

@@ -17,7 +17,7 @@ type Call struct {
 // Calls returns all operations of the clients.
 func (e *Program) Calls() (calls []Call) {
 	for _, o := range e.ledger.operations {
-		call := Call{Op: o.Op, Client: o.client, Era: o.era, Refused: o.refused, Called: o.called, Returned: o.called}
+		call := Call{Op: o.op(), Client: o.client, Era: o.era, Refused: o.refused, Called: o.called, Returned: o.called}
 		if o.answer != nil {
 			call.Answered, call.Answer, call.Returned = true, o.answer.result, o.answer.at
 		}

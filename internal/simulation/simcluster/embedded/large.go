@@ -16,23 +16,22 @@ const (
 // drawLarge draws the settings of a run with large values. Its snapshots are larger than a record or a batch, and its
 // responses have room for many commands or for less than one.
 func (e *Program) drawLarge(r simcluster.Random) {
-	e.logBytes = simcluster.Pick[int64](r, 256<<10, 1<<20)
+	e.LogBytes = simcluster.Pick[int64](r, 256<<10, 1<<20)
 	e.padding = r.Bytes(simcluster.Pick(r, 300<<10, 600<<10, 1100<<10))
-	e.tuning.MaxFetchBytes = simcluster.Pick[int32](r, 4<<10, 128<<10, 0)
-	e.tuning.MaxSnapshotBytes = simcluster.Pick[int32](r, 100<<10, 400<<10, 0)
+	e.maxFetchBytes = simcluster.Pick[int32](r, 4<<10, 128<<10, 0)
+	e.maxSnapshotBytes = simcluster.Pick[int32](r, 100<<10, 400<<10, 0)
 }
 
 // pad makes some commands large.
-func (e *Program) pad(r simcluster.Random, op Op) Op {
-	if !e.c.Large || !e.MayPad || op.Query || !r.OneIn(4) {
-		return op
+func (e *Program) pad(r simcluster.Random, command []byte) []byte {
+	if !e.c.Large || !e.MayPad || !r.OneIn(4) {
+		return command
 	}
-	return padded(r, op, e.c.LargeSize(r, maxInput))
+	return padded(r, command, e.c.LargeSize(r, maxInput))
 }
 
-func padded(r simcluster.Random, op Op, size int) Op {
-	op.Input = slices.Concat(op.Input, r.Bytes(max(0, size-len(op.Input))))
-	return op
+func padded(r simcluster.Random, command []byte, size int) []byte {
+	return slices.Concat(command, r.Bytes(max(0, size-len(command))))
 }
 
 // bursts returns the fault that makes many writes at one node at once.
@@ -49,8 +48,8 @@ func (e *Program) bursts() []simcluster.Action {
 		}
 		for range burstSize { // together they exceed a forwarded call and a batch
 			extra := &client{Program: e, id: e.Clients, random: r.Fork()}
-			op := padded(r, e.nextCommand(r), 300<<10)
-			e.c.Go(func() { extra.applyWithoutRetry(n, e.ledger.begin(extra.id, op), false) }) // the ledger has the outcome
+			o := extra.begin(Apply, e.Command(r, 300<<10))
+			e.c.Go(func() { e.perform(n, o) })
 		}
 	}}}
 }

@@ -3,18 +3,25 @@ package embedded
 import (
 	"bytes"
 	"cmp"
+	"context"
+	"errors"
 	"slices"
 	"time"
 
 	"github.com/anishathalye/porcupine"
 
+	"github.com/quorate/quorate/impl/replicated"
 	"github.com/quorate/quorate/internal/simulation/simcluster"
 )
 
 // operation is a client's command or query, over all its attempts.
 type operation struct {
-	Op
+	Request
 	id, client, era int
+	// inSession makes an attempt of applyOnce.
+	inSession func(context.Context, *replica, []byte) ([]byte, error)
+	// outcome is that of the latest attempt.
+	outcome Outcome
 	// answer is what the client has received, or nil.
 	answer *answer
 	// position is the number of commands in the state after it. It is -1 if the operation has not taken effect.
@@ -22,11 +29,17 @@ type operation struct {
 	result   []byte
 	// returned is when the client got the result. Until then, it is when a machine first executed the command.
 	called, returned time.Duration
-	// refused is set if every attempt has failed without ErrUnknown.
+	// refused is set if the command has failed without ErrUnknown.
 	refused bool
-	// later has the commands that the same goroutine has submitted after this one.
-	later []*operation
+	// follows is the lowest position that a read may return.
+	follows int64
+	// at is the node of an Apply or a Submit. sent and submitted are the ledger's ticks before the call, and after a
+	// call of Submit has returned its future.
+	at              *replica
+	sent, submitted int
 }
+
+func (o *operation) op() Op { return Op{Query: !o.Method.Writes(), Input: o.Input} }
 
 // numbered returns the input as a node gets it.
 func (o *operation) numbered() []byte { return withNumber(int64(o.id), o.Input) }
@@ -41,6 +54,8 @@ type ledger struct {
 	c          *simcluster.Cluster
 	operations []*operation // by id
 	order      []*operation // the commands, by position
+	// ticks orders the calls.
+	ticks int
 	// seen is the highest position that a client has observed.
 	seen int64
 	// recovering is set while a restored node may replace the end of the order.
@@ -49,10 +64,37 @@ type ledger struct {
 	lastRestored map[int][]byte
 }
 
-func (l *ledger) begin(client int, op Op) *operation {
-	o := &operation{Op: op, id: len(l.operations), client: client, era: l.c.Era, position: -1, called: l.c.Now()}
+func (l *ledger) begin(client int, q Request) *operation {
+	o := &operation{Request: q, id: len(l.operations), client: client, era: l.c.Era, position: -1, called: l.c.Now()}
 	l.operations = append(l.operations, o)
 	return o
+}
+
+// sending precedes each attempt. A linearizable read must include every command that a client has observed. A local
+// read must not go back within one process, nor lack a command that this has acknowledged.
+func (l *ledger) sending(r *replica, o *operation) {
+	switch o.Method {
+	case Query:
+		o.follows = l.seen
+	case QueryStale:
+		o.follows = max(r.seen, r.acknowledged)
+	case Apply, Submit:
+		l.ticks++
+		o.at, o.sent = r, l.ticks
+	}
+}
+
+func (l *ledger) submitted(o *operation) {
+	l.ticks++
+	o.submitted = l.ticks
+}
+
+// isOvertaken reports whether a submission's node has begun a call after it, whose command is already executed.
+func (o *operation) isOvertaken() bool {
+	if o.submitted == 0 || o.at.latest == nil {
+		return false
+	}
+	return o.at.latest.position >= 0 && o.at.latest.sent > o.submitted
 }
 
 // executed checks a command that a machine has executed at a position.
@@ -71,11 +113,16 @@ func (l *ledger) executed(position int64, id int, result []byte) {
 		l.c.Failf("diverged", "a machine has executed command %d at position %d, where the others have not", id, position)
 	case o.position >= 0:
 		l.c.Failf("repeated", "command %d was executed at positions %d and %d", id, o.position, position)
-	case slices.ContainsFunc(o.later, func(later *operation) bool { return later.position >= 0 }):
+	case o.refused:
+		l.c.Failf("repeated", "command %d was executed, although its error ruled that out", id)
+	case o.isOvertaken():
 		l.c.Failf("diverged", "command %d was executed after one that was submitted later", id)
 	default:
 		o.position, o.result, o.returned = position, bytes.Clone(result), l.c.Now()
 		l.order = append(l.order, o)
+		if r := o.at; r != nil && (r.latest == nil || r.latest.sent < o.sent) {
+			r.latest = o
+		}
 	}
 }
 
@@ -89,6 +136,22 @@ func (l *ledger) acknowledged(node int, o *operation, result []byte) {
 	}
 	o.returned, l.seen = l.c.Now(), max(l.seen, o.position)
 	l.c.Counts[simcluster.AcknowledgedWrites]++
+}
+
+// answered keeps the result of a linearizable read.
+func (l *ledger) answered(o *operation, position int64, result []byte) {
+	o.position, o.result, o.returned = position, result, l.c.Now()
+	o.answer, l.seen = &answer{result, o.returned}, max(l.seen, position)
+}
+
+// failed checks an attempt that has ended with an error. In a session, an earlier or a later attempt may have an effect.
+func (l *ledger) failed(o *operation, out Outcome) {
+	o.outcome = out
+	isDefinite := o.Timeout == 0 || !errors.Is(out.Err, replicated.ErrUnknown)
+	o.refused = isDefinite && (o.Method == Apply || o.Method == Submit)
+	if o.refused && o.position >= 0 {
+		l.c.Failf("repeated", "command %d was executed, although its error ruled that out: %v", o.id, out.Err)
+	}
 }
 
 // truncate forgets what a recovery has lost: the commands after a position, and the queries that observed them.
@@ -109,14 +172,6 @@ func (l *ledger) restored(position int64) {
 	}
 }
 
-func (l *ledger) checkRefused() {
-	for _, o := range l.order {
-		if o.refused {
-			l.c.Failf("repeated", "command %d was executed, although its error ruled that out", o.id)
-		}
-	}
-}
-
 // History returns the operations that took effect, in the order in which they returned. Inputs are of type [Op],
 // outputs are bytes, and times are in microseconds.
 func (e *Program) History() (history []porcupine.Operation) {
@@ -129,7 +184,7 @@ func (e *Program) History() (history []porcupine.Operation) {
 			output = o.answer.result
 		}
 		history = append(history, porcupine.Operation{
-			ClientId: o.client, Input: o.Op, Output: output, Call: o.called.Microseconds(), Return: o.returned.Microseconds(),
+			ClientId: o.client, Input: o.op(), Output: output, Call: o.called.Microseconds(), Return: o.returned.Microseconds(),
 		})
 	}
 	slices.SortStableFunc(history, func(a, b porcupine.Operation) int { return cmp.Compare(a.Return, b.Return) })

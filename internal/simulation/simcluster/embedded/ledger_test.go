@@ -1,6 +1,7 @@
 package embedded
 
 import (
+	"context"
 	"errors"
 	"testing"
 	"time"
@@ -19,8 +20,8 @@ type scripted struct {
 func (s scripted) Begin(c *simcluster.Cluster) []simcluster.Action {
 	c.Nodes[0].Held = true
 	l := &ledger{c: c}
-	l.begin(0, Op{})
-	l.begin(0, Op{})
+	l.begin(0, Request{Method: Submit, Timeout: time.Second})
+	l.begin(0, Request{Method: Submit, Timeout: time.Second})
 	l.executed(1, 0, nil)
 	s.script(l)
 	return nil
@@ -38,12 +39,18 @@ func TestChecksFail(t *testing.T) {
 		"lost: node 1 has acknowledged command 1":                  func(l *ledger) { l.acknowledged(1, l.operations[1], nil) },
 		"but node 1 gave its client":                               func(l *ledger) { l.acknowledged(1, l.operations[0], []byte("a")) },
 		"diverged: command 1 was executed after one that was submitted later": func(l *ledger) {
-			l.operations[1].later = l.operations[:1]
+			r := &replica{latest: l.operations[0]}
+			l.sending(r, l.operations[1])
+			l.submitted(l.operations[1])
+			l.sending(r, l.operations[0])
 			l.executed(2, 1, nil)
 		},
-		"although its error ruled that out": func(l *ledger) {
-			l.operations[0].refused = true
-			l.checkRefused()
+		"command 0 was executed, although its error ruled that out": func(l *ledger) {
+			l.failed(l.operations[0], Outcome{Err: context.Canceled})
+		},
+		"command 1 was executed, although its error ruled that out": func(l *ledger) {
+			l.failed(l.operations[1], Outcome{Err: context.Canceled})
+			l.executed(2, 1, nil)
 		},
 		"stuck: cannot make progress: add node 1: no leader": func(l *ledger) { l.executed(2, 1, nil) },
 	} {

@@ -28,8 +28,10 @@ func splitNumber(b []byte) (int64, []byte) {
 	return int64(binary.BigEndian.Uint64(b)), b[numberBytes:]
 }
 
-// positionOnly is a query that the workload's machine does not see.
-var positionOnly = withNumber(-1, nil)
+// positionOnlyID marks a query that the workload's machine does not see.
+const positionOnlyID = -1
+
+var positionOnly = withNumber(positionOnlyID, nil)
 
 // probeEvery is the number of commands between checks that a snapshot is a copy.
 const probeEvery = 20
@@ -57,19 +59,35 @@ type machine struct {
 }
 
 func (e *Program) newMachine(p *simhost.Process, db *database) *machine {
-	return &machine{e: e, process: p, db: db}
+	return &machine{e: e, process: p, db: db, detached: e.SeveralClusters}
 }
 
 // forNode returns m with the methods that the workload's machine has.
 func (m *machine) forNode() replicated.StateMachine {
-	if _, batches := m.db.user.(replicated.BatchMachine); batches {
-		return batchMachine{diskMachine{m}}
-	}
-	if m.db.disk != nil {
-		return diskMachine{m}
+	_, batches := m.db.user.(replicated.BatchMachine)
+	switch onDisk := (diskMachine{m}); {
+	case batches && m.e.Concurrent:
+		return struct {
+			batchMachine
+			concurrent
+		}{batchMachine: batchMachine{onDisk}}
+	case batches:
+		return batchMachine{onDisk}
+	case m.db.disk != nil:
+		return onDisk
+	case m.e.Concurrent:
+		return struct {
+			*machine
+			concurrent
+		}{machine: m}
 	}
 	return m
 }
+
+// concurrent makes a machine a [replicated.ConcurrentMachine].
+type concurrent struct{}
+
+func (concurrent) QueriesRunBesideApply() {}
 
 // locked runs f with the cluster's lock, unless the process is dead and so no longer owns the database.
 func (m *machine) locked(f func() error) (err error) {
@@ -106,6 +124,18 @@ func (m *machine) spend(d time.Duration) {
 	time.Sleep(d)
 }
 
+// spendCostOf takes the time that an operation costs.
+func (m *machine) spendCostOf(id int64) {
+	var cost time.Duration
+	m.e.c.Locked(func() {
+		if id != positionOnlyID && !m.detached {
+			cost = m.e.ledger.operations[id].Cost
+			m.busyUntil = max(m.busyUntil, m.e.c.Now()+cost)
+		}
+	})
+	time.Sleep(cost)
+}
+
 func (m *machine) isHung() (hung bool) {
 	m.e.c.Locked(func() { hung = m.hung && !m.process.Dead() })
 	return hung
@@ -126,13 +156,12 @@ func (m *machine) applyAt(index int64, numbered []byte) ([]byte, error) {
 
 // applyAll executes commands in one call of the workload's machine, and checks the results.
 func (m *machine) applyAll(indexes []int64, numbered [][]byte) (results [][]byte, err error) {
-	for range numbered {
-		m.spend(m.e.applyTime)
-	}
 	e, db, indexes := m.e, m.db, slices.Clone(indexes)
 	ids, commands := make([]int64, len(numbered)), make([][]byte, len(numbered))
 	for i := range numbered {
 		ids[i], commands[i] = splitNumber(bytes.Clone(numbered[i]))
+		m.spend(e.applyTime)
+		m.spendCostOf(ids[i])
 	}
 	err = m.locked(func() error {
 		var write func(io.Writer) error
@@ -163,6 +192,9 @@ func (m *machine) applyAll(indexes []int64, numbered [][]byte) (results [][]byte
 		if db.position%compareEvery == 0 && !e.ledger.recovering {
 			e.compare(db)
 		}
+		for i, id := range ids {
+			results[i] = append(results[i], make([]byte, e.ledger.operations[id].ResultBytes)...)
+		}
 		return nil
 	})
 	return results, err
@@ -187,10 +219,12 @@ func (e *Program) checkSnapshot(write func(io.Writer) error, index int64, comman
 }
 
 func (m *machine) Query(numbered []byte) (result []byte) {
+	id, query := splitNumber(numbered)
+	m.spendCostOf(id)
 	result = withNumber(0, nil)
 	m.user(func() error { // the result of a dead process is ignored
 		result = withNumber(m.db.position, nil)
-		if id, query := splitNumber(numbered); id >= 0 {
+		if id != positionOnlyID {
 			result = append(result, m.db.user.Query(query)...)
 		}
 		return nil

@@ -77,6 +77,7 @@ func (r *run) change(c change) {
 	r.Logf("%v", c)
 	r.Counts["action: "+string(c.action)]++
 	r.changed[n], n.Held = true, !c.restarts
+	n.ExpectDamage()
 	switch c.action {
 	case empty:
 		r.empty(n)

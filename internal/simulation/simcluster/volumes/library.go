@@ -2,106 +2,52 @@ package volumes
 
 import (
 	"bytes"
-	"context"
-	"errors"
 	"fmt"
 	"io"
-	"log/slog"
-	"os"
 	"slices"
-	"syscall"
 
-	"github.com/quorate/quorate/impl/core"
-	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/replicated"
-	"github.com/quorate/quorate/impl/snapshot"
 	"github.com/quorate/quorate/internal/simulation/simcluster"
+	"github.com/quorate/quorate/internal/simulation/simcluster/embedded"
 	"github.com/quorate/quorate/internal/simulation/simhost"
 )
 
 // library is an application that embeds a node, and exits when that stops.
 type library struct {
 	*run
-	opened map[*simhost.Process]*replicated.Node
+	driver *embedded.Program
 }
 
-func newLibrary(r *run) *library { return &library{r, map[*simhost.Process]*replicated.Node{}} }
-
-func (l *library) config(n *simcluster.Node, p *simhost.Process) replicated.Config {
-	trace, timeout := l.TraceFile(n), core.Ticks(unit.Milliseconds())
-	return replicated.Config{
-		ID: n.ID, Dir: simcluster.DataDir, Addr: n.Addr(), Machine: new(journal), SnapshotBytes: l.plan.logBytes,
-		Join: simcluster.Addrs(l.Nodes), Bootstrap: l.creating || l.plan.createsCluster(),
-		Logger: slog.New(slog.NewTextHandler(l.Output(p), nil)),
-		Tune: func(c *node.Config) {
-			c.Host, c.CheckEvery = p.Host, l.plan.checkEvery
-			c.Core.FetchTimeout, c.Core.RequestTimeout = timeout, timeout
-			c.Core.ElectionTimeout, c.Core.ElectionBackoffMax = timeout/2, timeout/2
-			c.Log.SegmentBytes, c.Retention = l.plan.logBytes, snapshot.Retention{MaxBytes: 2 * l.plan.logBytes, MaxMs: -1}
-			c.Trace, c.TraceKey = trace, []byte(simcluster.TraceKey)
+func newLibrary(r *run) *library {
+	e := &embedded.Program{
+		Workload: embedded.Workload{New: func() replicated.StateMachine { return new(journal) }},
+		Settings: embedded.Settings{
+			Timeouts: simcluster.ScaledTimeouts(unit), LogBytes: int64(r.plan.logBytes), CheckEvery: r.plan.checkEvery,
 		},
+		SeveralClusters: !r.plan.isSpecified(),
 	}
+	e.Attach(r.Cluster)
+	return &library{r, e}
 }
 
 func (l *library) serve(n *simcluster.Node, p *simhost.Process) error {
-	cfg, signals := l.config(n, p), make(chan os.Signal, 1)
-	p.Host.Notify(signals, os.Interrupt, syscall.SIGTERM)
-	running, stop := context.WithCancel(p.Context)
-	go func() {
-		<-signals // at the latest when the process ends
-		stop()
-	}()
-	return l.CallIn(p, 0, func(context.Context) error {
-		opened, err := replicated.Open(running, cfg)
-		if err != nil {
-			return err
-		}
-		l.Locked(func() { l.opened[p] = opened })
-		select {
-		case <-running.Done():
-		case <-opened.Done():
-		}
-		return opened.Close()
-	})
-}
-
-var errDown = errors.New("the node is down")
-
-// call calls a node. Whatever a killed process returns counts as an unknown outcome.
-func (l *library) call(n *simcluster.Node, f func(context.Context, *replicated.Node) error) error {
-	p := n.Process
-	opened := l.opened[p]
-	if opened == nil || p.Dead() {
-		return errDown
-	}
-	err := l.CallIn(p, 1, func(ctx context.Context) error { return f(ctx, opened) })
-	if p.Dead() {
-		return errDown
-	}
-	return err
+	n.Founder = l.creating || l.plan.createsCluster()
+	return l.driver.Start(n, p)
 }
 
 func (l *library) write(n *simcluster.Node, name, first string) (hasFirst bool, err error) {
-	err = l.call(n, func(ctx context.Context, opened *replicated.Node) error {
-		result, err := opened.Apply(ctx, []byte(name))
-		hasFirst = string(result) == first
-		return err
-	})
-	return hasFirst, err
+	out := l.driver.Perform(n, embedded.Request{Method: embedded.Apply, Input: []byte(name), Timeout: unit})[0]
+	return string(out.Result) == first, out.Err
 }
 
 // missing reads at every node, since each has its own machine.
 func (l *library) missing(names []string) (missing []string, err error) {
 	for _, n := range l.Nodes {
-		var all []byte
-		err := l.call(n, func(ctx context.Context, opened *replicated.Node) (err error) {
-			all, err = opened.Query(ctx, nil)
-			return err
-		})
-		if err != nil {
-			return nil, err
+		all := l.driver.Perform(n, embedded.Request{Method: embedded.Query, Timeout: unit})[0]
+		if all.Err != nil {
+			return nil, all.Err
 		}
-		missing = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return bytes.Contains(all, []byte(name)) })
+		missing = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return bytes.Contains(all.Result, []byte(name)) })
 		if len(missing) > 0 {
 			break
 		}
@@ -111,40 +57,18 @@ func (l *library) missing(names []string) (missing []string, err error) {
 
 func (l *library) allVote() error {
 	for _, n := range l.Nodes {
-		err := l.call(n, func(ctx context.Context, opened *replicated.Node) error {
-			if _, err := opened.Query(ctx, nil); err != nil {
-				return err
-			}
-			s := opened.Status()
-			self := replicated.Member{ID: n.ID, Addr: n.Addr(), Directory: s.Directory}
-			if len(s.Voters) != l.plan.voters || !slices.Contains(s.Voters, self) {
-				return fmt.Errorf("the voters are %v", s.Voters)
-			}
-			return nil
-		})
-		if err != nil {
+		if err := l.driver.Probe(n); err != nil {
 			return fmt.Errorf("node %d: %w", n.ID, err)
 		}
 	}
 	return nil
 }
 
-func (l *library) leader() *simcluster.Node {
-	for _, n := range l.Nodes {
-		opened := l.opened[n.Process]
-		if opened != nil && n.Running() && opened.Status().Leader == n.ID {
-			return n
-		}
-	}
-	return nil
-}
+func (l *library) leader() *simcluster.Node { return l.Node(l.driver.Leader()) }
 
 func (l *library) replaceDisk(n *simcluster.Node) {
 	l.installEmptyDisk(n)
-	l.Until("remove the voter with the lost disk", func() error {
-		at := simcluster.Pick(l.Random, l.Nodes...)
-		return l.call(at, func(ctx context.Context, opened *replicated.Node) error { return opened.Remove(ctx, n.ID) })
-	})
+	l.Until("remove the voter with the lost disk", func() error { return l.driver.Demote(n) })
 }
 
 // journal is a machine that keeps all writes. The result of each is the first.

@@ -91,10 +91,10 @@ type plan struct {
 	// grace is the time between the return of the last volume and the restarts by the operator.
 	grace      time.Duration
 	checkEvery time.Duration
-	logBytes   int64 // of a segment, and between snapshots
-	autoJoin   bool  // stays enabled after the creation of a dynamic quorum
-	joinsOnce  bool  // quorate.auto.join.once
-	keepsLock  bool  // emptying leaves the lock file, as rm -r * does
+	logBytes   int  // of a segment, and between snapshots
+	autoJoin   bool // stays enabled after the creation of a dynamic quorum
+	joinsOnce  bool // quorate.auto.join.once
+	keepsLock  bool // emptying leaves the lock file, as rm -r * does
 }
 
 func (p plan) String() string {
@@ -117,7 +117,7 @@ func (m mode) drawPlan(r simcluster.Random, voters int) plan {
 	p := plan{
 		mode: m, voters: cmp.Or(voters, simcluster.Pick(r, 1, 3, 3, 3, 3, 3, 3, 5)),
 		checkEvery: simcluster.Pick(r, unit/2, unit, 3*unit, node.DefaultCheckEvery),
-		logBytes:   simcluster.Pick[int64](r, 1<<10, 1<<20),
+		logBytes:   simcluster.Pick(r, 1<<10, 1<<20),
 		autoJoin:   m.hasAutoJoin() && r.OneIn(2), joinsOnce: r.OneIn(2), keepsLock: r.OneIn(2),
 	}
 	p.grace = r.UpTo(2*p.checkEvery + 4*unit)

@@ -3,7 +3,6 @@ package volumes
 import (
 	"errors"
 	"fmt"
-	"log/slog"
 	"slices"
 	"time"
 
@@ -84,7 +83,7 @@ func Run(cfg simcluster.Config) *simcluster.Cluster {
 
 func (r *run) perform(c *simcluster.Cluster) {
 	r.Cluster = c
-	slog.SetDefault(slog.New(slog.NewTextHandler(c.Output(nil), nil))) // controllers log there
+	r.TakeDefaultLogger()
 	r.ShiftSchedule()
 	r.Logf("%v, limit: %q", r.plan, r.plan.limit())
 	for range r.plan.voters {
@@ -124,7 +123,7 @@ func (r *run) create(id string) (writes []string) {
 	if r.plan.library {
 		r.program = newLibrary(r)
 	} else {
-		r.program = newControllers(r)
+		r.program = newKraftd(r)
 	}
 	r.Until("create the cluster", r.program.allVote)
 	r.creating = false

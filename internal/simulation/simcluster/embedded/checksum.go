@@ -1,4 +1,4 @@
-package programs
+package embedded
 
 import (
 	"encoding/json"
@@ -7,15 +7,11 @@ import (
 	"io"
 	"maps"
 	"math/rand/v2"
-	"strings"
 
-	"github.com/quorate/quorate/checker/linear"
 	"github.com/quorate/quorate/impl/replicated"
-	"github.com/quorate/quorate/internal/simulation/simcluster/embedded"
-	"github.com/quorate/quorate/traces/history"
 )
 
-// checksum is the machine of the embedded programs. Its state depends on every command, and on their order.
+// checksum is the machine of [Checksums]. Its state depends on every command, and on their order.
 //
 // A command begins with a random name. Its result names the command before it, and that of a query the last one. So the clients
 // see one register, whose value each command swaps for its own name.
@@ -29,12 +25,13 @@ type checksum struct {
 
 const nameBytes = 8
 
-func nameOf(command []byte) string { return string(command[:min(len(command), nameBytes)]) }
+// NameOf returns the name of a command of [Checksums].
+func NameOf(command []byte) string { return string(command[:min(len(command), nameBytes)]) }
 
 func (c *checksum) Apply(command []byte) []byte {
 	c.Sum = crc32.Update(c.Sum, crc32.IEEETable, command)
 	result := c.Query(nil)
-	c.Name = nameOf(command)
+	c.Name = NameOf(command)
 	return result
 }
 
@@ -88,54 +85,32 @@ func (c *batchChecksum) ApplyBatch(indexes []int64, commands [][]byte) (results 
 	return results, err
 }
 
-// checksumProgram returns the embedded program of a job. On disk, every other seed applies commands in batches.
-func checksumProgram(job Job) swapProgram {
-	return swapProgram{&embedded.Program{Workload: embedded.Workload{
-		Clients: 3, Flood: 100, MayPad: true, Pause: fetchTimeout / 2,
+// Storage is where a machine keeps its state.
+type Storage int
+
+// These are the kinds of Storage. InBatches is a [replicated.BatchMachine].
+const (
+	InMemory Storage = iota
+	OnDisk
+	InBatches
+)
+
+// Checksums returns the simulation's own workload, without clients.
+func Checksums(s Storage) Workload {
+	return Workload{
 		New: func() replicated.StateMachine {
 			onDisk := diskChecksum{checksum{Results: map[int64]string{}}}
-			switch {
-			case job.Program == "memory":
+			switch s {
+			case InMemory:
 				return new(checksum)
-			case job.Seed%2 == 0:
+			case InBatches:
 				return &batchChecksum{onDisk}
 			}
 			return &onDisk
 		},
-		Next: func(r *rand.Rand) embedded.Op {
-			return embedded.Op{Query: r.IntN(4) == 0, Input: fmt.Appendf(nil, "%0*x", nameBytes, r.Uint32())}
+		Next: func(r *rand.Rand) Op {
+			return Op{Query: r.IntN(4) == 0, Input: fmt.Appendf(nil, "%0*x", nameBytes, r.Uint32())}
 		},
 		State: func(m replicated.StateMachine) []byte { return m.Query(nil) },
-	}}}
-}
-
-// swapProgram is an embedded program with that machine.
-type swapProgram struct{ *embedded.Program }
-
-// History returns what the clients have seen in each era.
-func (p swapProgram) History() []history.Objects {
-	eras := []history.Objects{{Object: history.KeyValue}}
-	for _, call := range p.Calls() {
-		for len(eras) <= call.Era {
-			eras = append(eras, history.Objects{Object: history.KeyValue, Initial: nameOf(p.LastRestored(len(eras)))})
-		}
-		outcome := linear.Unknown
-		if call.Answered {
-			outcome = linear.Known
-		} else if call.Refused {
-			outcome = linear.Failed
-		}
-		seen, _, _ := strings.Cut(string(call.Answer), " ")
-		in := &linear.KeyValueOp{Kind: linear.Put, Value: nameOf(call.Input)}
-		if call.Query {
-			in = &linear.KeyValueOp{Kind: linear.Get, Value: seen, There: seen != ""}
-		} else if call.Answered {
-			in.Kind, in.Old, in.There = linear.CompareAndSet, seen, true
-		}
-		eras[call.Era].Ops = append(eras[call.Era].Ops, linear.ObjectOp{
-			Client: int32(call.Client), Key: "last", Input: in, Reads: call.Query, Outcome: outcome,
-			Call: call.Called.Microseconds(), Return: call.Returned.Microseconds(),
-		})
 	}
-	return eras
 }

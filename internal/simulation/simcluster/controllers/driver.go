@@ -1,0 +1,167 @@
+package controllers
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"regexp"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/quorate/quorate/impl/config"
+	"github.com/quorate/quorate/impl/format"
+	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/kraftd"
+	"github.com/quorate/quorate/internal/shared/client"
+	"github.com/quorate/quorate/internal/shared/cmdline"
+	"github.com/quorate/quorate/internal/shared/host"
+	"github.com/quorate/quorate/internal/simulation/simcluster"
+	"github.com/quorate/quorate/internal/simulation/simhost"
+)
+
+// Driver formats and starts kraftd, and is its client (client.go). Every schedule reaches kraftd through one.
+type Driver struct {
+	// OnServing, if not nil, is called when a process has finished its start.
+	OnServing func(*simcluster.Node, *simhost.Process)
+	// OnLog, if not nil, gets each line of a process's log.
+	OnLog func(n *simcluster.Node, p *simhost.Process, line []byte)
+	// OnRequest, if not nil, is called before each request. Its result is called with the outcome.
+	OnRequest func(addr string, q kmsg.Request) (returned func(kmsg.Response, error))
+
+	c *simcluster.Cluster
+	// dialer connects from the computer of the clients, which has no faults.
+	dialer client.Dialer
+	idle   map[endpoint][]*client.Conn
+	// responseTime is that of the latest response. It excludes a new connection, whose login takes several round trips.
+	responseTime time.Duration
+	steadyWrites int
+
+	leadsSince map[*simhost.Process]time.Time
+	// elected is closed and replaced when a node begins to lead, which last happened at electedAt.
+	elected   chan struct{}
+	electedAt time.Time
+}
+
+// NewDriver returns a driver whose client has no credentials.
+func NewDriver(c *simcluster.Cluster) *Driver {
+	c.Must(fs.WriteFile(c.World.Shared, keyFile, []byte(simcluster.TraceKey)))
+	return &Driver{
+		c: c, dialer: client.Dialer{Host: c.Start(c.World.NewComputer("clients.test")).Host},
+		idle: map[endpoint][]*client.Conn{}, leadsSince: map[*simhost.Process]time.Time{}, elected: make(chan struct{}),
+	}
+}
+
+// Configure writes a node's configuration file.
+func (d *Driver) Configure(n *simcluster.Node, s Settings) {
+	d.c.Must(fs.WriteFile(n.Computer.Disk(), configFile, s.render()))
+}
+
+// Format has the flags of kraftd format -ignore-formatted. A controller of a dynamic quorum with neither Standalone nor
+// InitialVoters gets -no-initial-controllers.
+type Format struct {
+	ClusterID     string
+	Standalone    bool
+	InitialVoters string
+}
+
+// Format formats the node that a process's computer is configured for.
+func (d *Driver) Format(p *simhost.Process, flags Format) error {
+	return d.c.CallIn(p, 0, func(context.Context) error {
+		file, err := config.LoadOn(p.Host, configFile, nil, nil)
+		if err != nil {
+			return err
+		}
+		o, err := kraftd.FormatOptions(file, flags.ClusterID, flags.Standalone)
+		o.IgnoreFormatted = true
+		switch {
+		case o.StaticVoters || flags.Standalone || !o.Controller:
+		case flags.InitialVoters != "":
+			o.Initial, err = format.ParseVoters(flags.InitialVoters, ListenerName)
+		default:
+			o.NoInitial = true
+		}
+		if err != nil {
+			return err
+		}
+		return kraftd.Format(file, o, d.c.Output(p), func(string) {})
+	})
+}
+
+// Start runs kraftd start until it exits.
+func (d *Driver) Start(n *simcluster.Node, p *simhost.Process) error {
+	stdout := writerFunc(func(line []byte) {
+		if bytes.Contains(line, []byte(" serves ")) {
+			d.c.Locked(func() { d.serving(n, p) })
+		}
+	})
+	stderr := writerFunc(func(line []byte) { d.c.Locked(func() { d.logged(n, p, line) }) })
+	return d.c.CallIn(p, 0, func(context.Context) error { return start(p, stdout, stderr) })
+}
+
+func (d *Driver) serving(n *simcluster.Node, p *simhost.Process) {
+	d.c.Serving(n, p)
+	if d.OnServing != nil {
+		d.OnServing(n, p)
+	}
+}
+
+var roleChange = regexp.MustCompile(`is (Leader|Follower|Resigned|Unattached|Prospective|Candidate)\b`)
+
+func (d *Driver) logged(n *simcluster.Node, p *simhost.Process, line []byte) {
+	d.c.Output(p).Write(line)
+	switch role := roleChange.FindSubmatch(line); {
+	case role == nil:
+	case string(role[1]) == "Leader":
+		close(d.elected)
+		d.elected, d.electedAt, d.leadsSince[p] = make(chan struct{}), time.Now(), time.Now()
+	default:
+		delete(d.leadsSince, p)
+	}
+	if d.OnLog != nil {
+		d.OnLog(n, p, line)
+	}
+}
+
+// LoggedLeader returns the running node whose log shows that it leads, or of several the latest, or nil.
+func (d *Driver) LoggedLeader() (leader *simcluster.Node) {
+	var latest time.Time
+	for _, n := range d.c.Nodes {
+		if since := d.leadsSince[n.Process]; n.Running() && since.After(latest) {
+			leader, latest = n, since
+		}
+	}
+	return leader
+}
+
+// start runs kraftd start, and returns the error with which it exits.
+func start(p *simhost.Process, stdout, stderr io.Writer, flags ...string) (err error) {
+	cmd := kraftd.StartCommand()
+	cmd.SetContext(host.NewContext(context.Background(), p.Host))
+	run := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		err = run(cmd, args)
+		return err
+	}
+	code := cmdline.Run(cmd, append([]string{"--config", configFile}, flags...), stdout, stderr)
+	// Cobra keeps flags with completions in a global map, which would keep the nodes of all runs in memory.
+	cmd.Flags().VisitAll(func(f *pflag.Flag) { f.Value = nil })
+	if code == 0 {
+		return nil
+	}
+	if exit := (cmdline.Exit{}); errors.As(err, &exit) {
+		err = exit.Err
+	}
+	return fmt.Errorf("exit code %d: %w", code, err)
+}
+
+type writerFunc func(line []byte)
+
+func (w writerFunc) Write(line []byte) (int, error) {
+	w(line)
+	return len(line), nil
+}
