@@ -144,6 +144,11 @@ func outgoing(f simhost.Filter) fault { return untilEnd(simcluster.Outgoing(f)) 
 
 func incoming(f simhost.Filter) fault { return untilEnd(simcluster.Incoming(f)) }
 
+// dialsTake slows the connections down that a node opens from now on.
+func dialsTake(d time.Duration) fault {
+	return func(r *run, m *member) { m.Computer.SetNetwork(simhost.Network{HandshakeTrips: int(d / r.roundTrip)}) }
+}
+
 // refusesFor resets the connections to a node, and refuses new ones for a short time.
 func refusesFor(d time.Duration) fault {
 	return inTurn(during(d, simcluster.Incoming(simhost.Refuse)), pause(d))

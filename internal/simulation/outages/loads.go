@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/simulation/simcluster"
+	"github.com/quorate/quorate/internal/simulation/simcluster/embedded"
 	"github.com/quorate/quorate/internal/simulation/simhost"
 )
 
@@ -87,6 +88,11 @@ func (l loadRows) addLaggingLogs() {
 	l.add("700ms-flushes", load(4*second, favourite(flushesTake(700*ms)), calls))
 	l.add("950ms-flushes", load(4*second, favourite(flushesTake(950*ms)), calls))
 	l.add("hung-disk", load(4*second, favourite(lasting(simhost.HungDisk)), calls))
+
+	patient := l.own(callers{perSecond: 30, timeout: embedded.NoDeadline})
+	if l.method.Writes() { // they are held back once the follower has made no progress for 2 s
+		l.add("no-deadline-hung-disk", load(4*second, favourite(during(4*second, simcluster.Inject(simhost.HungDisk))), patient))
+	}
 
 	writers := callers{method: apply, at: theLeader, perSecond: 20, bytes: 6000, isBackground: true}
 	l.add("restart", load(14*second, favourite(downFor(5*second)), calls, writers), megabits(2))

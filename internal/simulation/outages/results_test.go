@@ -18,21 +18,6 @@ type figure struct{ median, worst, bound int }
 
 const figureFormat = "%d %d <=%d"
 
-// slack is the least room that a bound leaves, since no run repeats exactly. A recovery is 0 or at least [noticeable].
-var slack = Measures{NoWrite: 5, NoRead: 5, Recovery: 500, Failed: 3, Unfenced: 500, LoadFailed: 3, LoadUnknown: 3, LoadLatency: 5}
-
-// summarize returns the figure of some runs. Its bound ignores the worst twelfth of them, and adds a fifth.
-func summarize(runs []Measures, m Measure) figure {
-	var values []int
-	for _, r := range runs {
-		values = append(values, r[m])
-	}
-	slices.Sort(values)
-	last := len(values) - 1
-	high := values[last-len(values)/12]
-	return figure{median: values[len(values)/2], worst: values[last], bound: high + max(high/5, slack[m])}
-}
-
 // row has the figures of a scenario.
 type row map[Measure]figure
 

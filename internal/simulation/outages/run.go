@@ -65,8 +65,9 @@ func (s Scenario) perform(cfg simcluster.Config) (Measures, *simcluster.Cluster)
 	cfg.Unit = fetchTimeout
 	cfg.FixedHardware = &simhost.Hardware{Latency: near / 2, Flush: flush, Window: 1 << 20, Bandwidth: s.bandwidth}
 	return r.measures, simcluster.RunScript(cfg, r.serve, func(c *simcluster.Cluster) {
-		r.Cluster = c
+		r.Cluster, c.Network = c, s.network
 		r.form()
+		r.Sleep(s.idles)
 		r.startSteadyClients()
 		r.Sleep(period + r.Random.UpTo(period))
 		s.fault(r)
@@ -109,22 +110,25 @@ func (r *run) form() {
 	r.followers = r.leader.Others()
 }
 
-// serve runs a node. No fault of the table excuses an exit, so its error loses its type.
+// serve runs a node. Its error loses its type, since a full disk does not excuse an exit here.
 func (r *run) serve(m *member, p *simhost.Process) (err error) {
 	if r.watchesVotes {
 		r.watchVotes(m, p)
 	}
 	if r.isKraftd {
-		s := controllers.Settings{"quorate.format": config.FormatBootstrap}
-		r.kraftd.Configure(m, s.Controller(m).Quorum(false, r.Nodes...).Timeouts(r.timeouts).Record(r.TraceFile(m)))
+		s := controllers.Settings{"quorate.format": config.FormatBootstrap, controllers.AutoJoinKey: r.isDynamic}
+		r.kraftd.Configure(m, s.Controller(m).Quorum(r.isDynamic, r.Nodes...).Timeouts(r.timeouts).Record(r.TraceFile(m)))
 		err = r.kraftd.Start(m, p)
 	} else {
 		err = r.library.Start(m, p)
 	}
-	if err != nil {
-		return errors.New(err.Error())
+	switch {
+	case err == nil:
+		return nil
+	case r.mayExit && m == r.leader:
+		return simcluster.Excused{Name: "directory-changed", Err: err}
 	}
-	return nil
+	return errors.New(err.Error())
 }
 
 // election returns the highest epoch on any disk, and its leader or -1.

@@ -18,7 +18,11 @@ type Scenario struct {
 	Limits, Goals Measures
 
 	isKraftd      bool
+	isDynamic     bool // a quorum of kraftd; an embedded one always is
 	voters        int
+	network       simhost.Network
+	idles         time.Duration // between the formation and the first client
+	mayExit       bool          // the fault may stop its node
 	roundTrip     time.Duration
 	bandwidth     int // bytes per second on each connection; 0: no limit
 	timeouts      simcluster.Timeouts
@@ -41,6 +45,7 @@ func Scenarios() []Scenario {
 	t.addReads()
 	t.addWaits()
 	t.addLoads()
+	t.addProduction()
 	slices.SortFunc(t, func(a, b Scenario) int { return strings.Compare(a.Name, b.Name) })
 	return t
 }
@@ -102,6 +107,10 @@ func (t *table) addElections() {
 		t.add(row+"removed", atLeader(favourite(removedUnawares), loss))
 		t.add(row+"hears-no-votes", atLeader(favourite(hearsNoVotes), loss), func(s *Scenario) { s.watchesVotes = true })
 	}
+	// The only follower of the leader rejects all pre-votes, until the leader finds that it has lost its majority.
+	t.add("embedded/5/near/leader-keeps-one-follower", atLeader(parseGraph("BL,CL").fault(simhost.Drop), followersFrom(3, withoutPower)))
+	// Two of the followers time out together, cannot hear each other, and often split the vote.
+	t.add("embedded/5/distant/split-vote", atLeader(favourite(apartFrom(1)), withoutPower))
 	t.add("kraftd/5/near/two-slow-disks-leader-killed", atLeader(followersFrom(2, flushesTake(200*ms)), after(second), killed))
 	t.add("kraftd/5/near/three-slow-disks-leader-killed", atLeader(followersFrom(1, flushesTake(150*ms)), after(second), killed))
 	t.add("embedded/3/*/leader-resets", atLeader(refusesFor(0)), limit(Elections, 0))
@@ -157,4 +166,27 @@ func (t *table) addWaits() {
 	// Once the former leader follows, a long fetch timeout no longer delays the fencing.
 	const twoSessions = 18_000
 	t.change("*/*/*/dead-broker-leader-restarted*", limit(Unfenced, twoSessions))
+}
+
+// addProduction adds the circumstances that random runs draw, and a dynamic quorum of kraftd.
+func (t *table) addProduction() {
+	for name, f := range map[string]simhost.Fault{"down": simhost.FailingNames, "slow": simhost.SlowNames} {
+		// After the reset, the followers are connected only to the leader.
+		scenario := atLeader(everywhere(untilEnd(simcluster.Reset)), after(second), everywhere(lasting(f)), killed)
+		t.add("*/3/near/name-server-"+name+"-leader-killed", scenario, mustRecover)
+	}
+	t.add("*/3/near/proxies-leader-killed", atLeader(killed), behind(simhost.Network{Proxy: true}), limit(NoWrite, 999))
+	t.add("*/3/distant/long-handshakes-leader-killed", atLeader(killed), behind(simhost.Network{HandshakeTrips: 4}))
+	// A node closes a connection that has been idle for ten minutes, and a load balancer may forget it sooner.
+	t.add("embedded/3/distant/idle-leader-killed", atLeader(killed), idles(11*time.Minute))
+	t.add("*/3/near/forgotten-links-leader-killed", atLeader(killed), behind(simhost.Network{IdleLimit: 5 * second}), idles(10*second))
+	t.add("embedded/3/near/800ms-dials-leader-killed", atLeader(everywhere(dialsTake(800*ms)), killed))
+	t.add("*/3/near/unmounted-leader", atLeader(untilEnd(simcluster.Unmount)), mustRecover, func(s *Scenario) { s.mayExit = true })
+
+	isDynamic := func(s *Scenario) { s.isDynamic = true }
+	for name, f := range map[string]fault{"killed": killed, "stopped": stopped, "without-power": withoutPower} {
+		t.add("kraftd/3/*/dynamic-leader-"+name, atLeader(f), isDynamic, needsElection)
+	}
+	t.change("kraftd/3/near/dynamic-leader-*", mustRecover)
+	t.add("kraftd/3/near/dynamic-rolling-restart", rolling(restarted, 0), isDynamic)
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/simulation/simcluster"
+	"github.com/quorate/quorate/internal/simulation/simhost"
 )
 
 // table collects scenarios.
@@ -65,6 +66,10 @@ func with(t simcluster.Timeouts) option { return func(s *Scenario) { s.timeouts 
 func megabits(perSecond float64) option {
 	return func(s *Scenario) { s.bandwidth = int(perSecond * 1e6 / 8) }
 }
+
+func behind(n simhost.Network) option { return func(s *Scenario) { s.network = n } }
+
+func idles(d time.Duration) option { return func(s *Scenario) { s.idles = d } }
 
 func hasReports(s *Scenario) { s.hasReports = true }
 

@@ -17,6 +17,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/internal/shared/testlevel"
+	"github.com/quorate/quorate/internal/simulation/programs"
+	"github.com/quorate/quorate/internal/simulation/simcluster"
 )
 
 var (
@@ -28,11 +30,13 @@ var (
 )
 
 const (
-	quickRows = `/3/near/leader-(killed|stopped|without-names)$|embedded/3/distant/leader-without-power|forgotten`
+	quickRows = `/3/near/leader-(killed|stopped|without-names)$|embedded/3/distant/leader-without-power|connections-forgotten`
 	mergeRows = quickRows + `|embedded/3/near/(leader|only|transfer|rolling)|kraftd/3/near/(dead-broker|(drop|refuse)-LA,LB)` +
 		`|embedded/5/near/leader-killed-favourite|embedded/5/distant/leader-stopped(-favourite-apart-from-rival)?$` +
 		`|unfit-leaders-drop|two-slow-disks|near/load-random|load-(mixed-deadlines-slow-disk|hung-disk)-apply` +
-		`|load-(1mbit-large-result|10mbit-dead-connection|costly-100ms-trips)-submit-at-follower`
+		`|load-(1mbit-large-result|10mbit-dead-connection|costly-100ms-trips)-submit-at-follower` +
+		`|embedded/3/(near/100ms-flushes|distant/follower-connections-reset|near/name-server|near/proxies|near/unmounted)` +
+		`|kraftd/3/near/dynamic-leader-killed|keeps-one-follower|split-vote`
 )
 
 func TestMain(m *testing.M) {
@@ -53,71 +57,80 @@ func TestTable(t *testing.T) {
 	selected := regexp.MustCompile(pattern)
 	scenarios := slices.DeleteFunc(Scenarios(), func(s Scenario) bool { return !selected.MatchString(s.Name) })
 	require.NotEmpty(t, scenarios, "no scenario matches -rows")
-	stored := readResults(t)
+	stored, shares := readResults(t), readSlowShares(t)
 	for _, s := range scenarios {
 		t.Run(s.Name, func(t *testing.T) {
-			measured := check(t, s, stored[s.Name])
+			require.True(t, stored[s.Name] != nil || *update, "the scenario has no bounds: run it with -update")
+			runs := check(t, s, stored[s.Name], shares.allowed(s.Name))
 			if *update && !t.Failed() {
-				stored[s.Name] = measured
+				stored[s.Name] = summarizeRow(s, runs, stored[s.Name])
 				stored.write(t)
+				shares.update(t, s.Name, runs, stored[s.Name])
 			}
 		})
 	}
 }
 
-func check(t *testing.T, s Scenario, stored row) row {
-	require.True(t, stored != nil || *update, "the scenario has no bounds: run it with -update")
-	runs := runSeeds(t, s, *firstSeed, *seeds)
-	measured, exceeded := compare(s, runs, stored)
-	if len(exceeded) > 0 {
-		// Some rows take one election or two by chance, so the median of a small sample may be either. A larger one decides.
-		runs = append(runs, runSeeds(t, s, *firstSeed+uint64(*seeds), 3**seeds)...)
-		measured, exceeded = compare(s, runs, stored)
+// check runs a scenario until its sample shows whether it keeps its bounds. Some rows take one election or two by chance, so a
+// small sample that exceeds a bound is made four times as large, at most twice.
+func check(t *testing.T, s Scenario, stored row, slowShare float64) (runs []Measures) {
+	var exceeded []excess
+	for _, size := range []int{*seeds, 4 * *seeds, 16 * *seeds} {
+		for len(runs) < size {
+			runs = append(runs, runSeed(t, s, *firstSeed+uint64(len(runs))))
+		}
+		exceeded = compare(runs, withBounds(s, runs, stored), slowShare)
+		if len(exceeded) == 0 || slices.ContainsFunc(exceeded, excess.isCertain) {
+			break
+		}
 	}
-	t.Log(s.Name, measured)
-	assert.Empty(t, exceeded, "over %d seeds", len(runs))
-	return measured
+	t.Log(s.Name, summarizeRow(s, runs, stored))
+	assert.Empty(t, exceeded)
+	checkLimits(t, s, runs)
+	return runs
 }
 
-func runSeeds(t *testing.T, s Scenario, first uint64, count int) (runs []Measures) {
+// runSeed also validates the recording of the first run of each row.
+func runSeed(t *testing.T, s Scenario, seed uint64) Measures {
 	log := io.Discard
 	if *showLogs {
 		log = os.Stdout
 	}
-	for seed := first; seed < first+uint64(count); seed++ {
-		measures, err := s.Run(seed, log)
-		require.NoError(t, err, "seed %d", seed)
-		fmt.Fprintln(log, "seed", seed, measures)
+	measures, run := s.perform(simcluster.Config{Seed: seed, Log: log, Record: seed == *firstSeed})
+	require.Nil(t, run.Failure, "seed %d", seed)
+	require.False(t, run.HasKnownEnd, "seed %d has no figures: %v", seed, run.Counts)
+	fmt.Fprintln(log, "seed", seed, measures)
+	if run.Record {
+		require.NoError(t, programs.CheckRecording(run, t.TempDir()), "seed %d", seed)
+	}
+	return measures
+}
+
+// checkLimits requires every run to keep the scenario's promises, unless a known fault names the row.
+func checkLimits(t *testing.T, s Scenario, runs []Measures) {
+	var broken []string
+	for i, measures := range runs {
 		for m, most := range s.Limits {
 			require.Contains(t, measures, m)
 			if measures[m] > most {
-				t.Errorf("seed %d: %s is %d, above the limit of %d", seed, m, measures[m], most)
+				broken = append(broken, fmt.Sprintf("seed %d: %s is %d, above the limit of %d", *firstSeed+uint64(i), m, measures[m], most))
 			}
 		}
-		runs = append(runs, measures)
 	}
-	return runs
+	if fault := knownFaultOf(s.Name); fault != "" {
+		assert.NotEmpty(t, broken, "the row keeps its limits: remove it from the known fault %s", fault)
+		return
+	}
+	assert.Empty(t, broken)
 }
 
-// compare returns the row of some runs, and lists the medians that exceed their stored bounds or goals.
-func compare(s Scenario, runs []Measures, stored row) (measured row, exceeded []string) {
-	measured = row{}
-	for m := range runs[0] {
-		f := summarize(runs, m)
-		old, isStored := stored[m]
-		hasImproved := f.bound < old.bound/2 // a smaller gain may be chance
-		if isStored && !hasImproved {
-			f.bound = old.bound
+func knownFaultOf(row string) string {
+	for _, f := range simcluster.KnownFaults {
+		if matches(f.Row, row) {
+			return f.Name
 		}
-		if goal, known := s.Goals[m]; known {
-			f.bound = min(f.bound, goal)
-		}
-		if f.median > f.bound {
-			exceeded = append(exceeded, fmt.Sprintf("the median of %s is %d, above the bound of %d", m, f.median, f.bound))
-		}
-		measured[m] = f
 	}
-	return measured, exceeded
+	return ""
 }
 
 func TestEveryScenarioHasBounds(t *testing.T) {
@@ -126,9 +139,10 @@ func TestEveryScenarioHasBounds(t *testing.T) {
 		names = append(names, s.Name)
 	}
 	assert.Equal(t, names, slices.Sorted(maps.Keys(readResults(t))))
+	assert.Subset(t, names, slices.Collect(maps.Keys(readSlowShares(t))))
 	assert.Len(t, graphsOfThree(), 37)
 	for name, r := range readResults(t) {
 		isStatedLimit := matches("*/3/near/slow-disks-leader-killed", name) // it shows that the defaults do not suit such disks
-		assert.True(t, r[Failed].bound < 100 || isStatedLimit, "%s would pass without any service", name)
+		assert.True(t, r[Failed].bound < 100 || isStatedLimit || knownFaultOf(name) != "", "%s would pass without any service", name)
 	}
 }

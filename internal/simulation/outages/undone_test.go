@@ -11,14 +11,17 @@ import (
 	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
-// The subject of each undone fix is a row that make test runs.
+// The subject of each undone fix or planted regression is a row that CI runs.
 func TestUndoneFixesExceedTheirBounds(t *testing.T) {
 	testlevel.Require(t, testlevel.Release) // each compiles the programs again
 	root, err := filepath.Abs("../../..")
 	require.NoError(t, err)
-	for _, fix := range planted.Read(t, "testdata/undone-fixes.json") {
+	for _, fix := range append(planted.Read(t, "testdata/undone-fixes.json"), planted.Read(t, "testdata/planted-faults.json")...) {
 		t.Run(fix.Name, func(t *testing.T) {
-			require.Regexp(t, quickRows, fix.Subject)
+			if fix.Missed != "" {
+				t.Skip("missed: " + fix.Missed)
+			}
+			require.Regexp(t, mergeRows, fix.Subject)
 			overlay, err := fix.Sources(t).Write(root, t.TempDir())
 			require.NoError(t, err)
 			test := exec.Command("go", "test", "-vet=off", "-overlay", overlay, "-run", "^TestTable$", ".", "-rows", fix.Subject+"$")

@@ -105,7 +105,7 @@ func (job Job) perform() (Result, error) {
 	run := simcluster.Run(simcluster.Config{
 		Hostile: job.Hostile && !job.Damage && script == nil, Schedule: job.Schedule,
 		Seed: job.Seed, Voters: job.Voters, Unit: unit, Duration: duration, Operator: script == nil, Script: script,
-		DamageTrial: job.Damage, BoundLatency: !job.Damage && script == nil, Record: true, Log: os.Stdout,
+		DamageTrial: job.Damage, BoundLatency: !job.Damage && script == nil, Production: true, Record: true, Log: os.Stdout,
 		Omit: func(e simcluster.Event) bool {
 			return slices.ContainsFunc(job.Skip, func(r sim.Range) bool { return r.First <= int64(e.Number) && int64(e.Number) <= r.Last })
 		},

@@ -38,7 +38,7 @@ func (job Job) validate(run *simcluster.Cluster, p program) error {
 			dirs, err = append(dirs, dir), errors.Join(err, export(dir, n.Computer.Disk(), simcluster.DataDir))
 		}
 	}
-	if err != nil {
+	if err != nil || run.HasKnownEnd {
 		return err
 	}
 	histories, err := job.writeHistories(p)
@@ -62,6 +62,17 @@ func (job Job) validate(run *simcluster.Cluster, p program) error {
 	}
 	if run.Failure == nil && isKraftd(job.Program) && !run.Refused {
 		run.Failure = checkMetadata(dirs, run.Counts)
+	}
+	return nil
+}
+
+// CheckRecording validates the recording of a run that has one era, in a directory of the real disk.
+func CheckRecording(run *simcluster.Cluster, dir string) error {
+	if err := export(dir, run.World.Shared, simhost.SharedDir); err != nil {
+		return err
+	}
+	if f := checkRecording(filepath.Join(dir, simcluster.TraceDir(0)), traces.Options{}, false, run.Counts); f != nil {
+		return f
 	}
 	return nil
 }

@@ -25,9 +25,9 @@ func (job Job) performVolumes() (Result, error) {
 	if !IsExact { // a collection would reorder the goroutines
 		debug.SetGCPercent(400)
 	}
-	run := volumes.Run(simcluster.Config{Seed: job.Seed, Schedule: job.Schedule, Voters: job.Voters, Log: os.Stdout})
+	run := volumes.Run(simcluster.Config{Seed: job.Seed, Schedule: job.Schedule, Voters: job.Voters, Production: true, Log: os.Stdout})
 	err := export(job.Dir, run.World.Shared, simhost.SharedDir)
-	if run.Record && err == nil {
+	if run.Record && !run.HasKnownEnd && err == nil {
 		dir := filepath.Join(job.Dir, simcluster.TraceDir(0))
 		run.Failure = joinFailures(run.Failure, checkRecording(dir, traces.Options{}, run.Failure != nil, run.Counts))
 		run.Counts[validatedRuns]++

@@ -10,7 +10,7 @@ import (
 // Outage returns the duration of a fault. Some are shorter than every timeout, and some longer.
 func (c *Cluster) Outage(r Random) time.Duration {
 	d := min(r.UpTo(Pick(r, c.Unit/2, 3*c.Unit, 10*c.Unit)), c.untilCalm())
-	c.disturb(d)
+	c.Disturb(d)
 	return d
 }
 
@@ -73,7 +73,7 @@ func (c *Cluster) stallTransfer() Action {
 					continue
 				}
 				outage := min(stallUnits*c.Unit, c.untilCalm())
-				c.disturb(outage)
+				c.Disturb(outage)
 				Pick(r, Inject(simhost.Paused), Isolate)(c.Nodes[i], outage)
 				c.Counts["action: a transfer stalls"]++
 				return

@@ -14,6 +14,8 @@ const (
 	Read
 	// Refusal is a request that the leader must refuse. It writes nothing, but only a confirmed leader may answer it.
 	Refusal
+	// EmptyWrite commits a record, but gives a state machine no command.
+	EmptyWrite
 )
 
 // Service is a program as its clients see it.

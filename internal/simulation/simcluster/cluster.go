@@ -36,6 +36,9 @@ type Config struct {
 	// Hostile adds ageing machines, delays of goroutines, large data, a lasting fault of a minority, and the checks of
 	// resources. It needs a Unit of at least two seconds, since nodes notice a failing disk no sooner.
 	Hostile bool
+	// Production lets the seed draw circumstances (circumstances.go), and adds the checks of resources and availability. Those
+	// need a Unit of at least two seconds.
+	Production bool
 	// Schedule selects one of the orders of goroutines that a seed has.
 	Schedule uint64
 	// BoundLatency fails a run whose commits are slow without a fault. It suits only small records.
@@ -50,6 +53,7 @@ type Config struct {
 
 // Program is what the nodes of a cluster run, with its clients.
 type Program interface {
+	Service
 	// Begin is called before the nodes start. It starts the clients, and returns the program's own actions.
 	Begin(c *Cluster) []Action
 	// Serve runs a node in a process until it exits. It stops cleanly on SIGTERM or SIGINT.
@@ -58,6 +62,9 @@ type Program interface {
 	Probe(n *Node) error
 	// Trouble returns what a running node reports as its obstacle, or "".
 	Trouble(n *Node) string
+	// CommandTime returns how long a healthy machine may need for a command. IsSlow reports whether any is much slower now.
+	CommandTime() time.Duration
+	IsSlow() bool
 	// Leader returns the id of a node that has led recently, or -1.
 	Leader() int
 	// Dynamic reports whether the voters can change.
@@ -91,6 +98,8 @@ type Cluster struct {
 	Random   Random
 	Hardware simhost.Hardware
 	World    *simhost.World
+	// Network is that of each node that is added.
+	Network simhost.Network
 	// Large is set if the clients write large values. See [Cluster.LargeSize].
 	Large bool
 	// DelaysGoroutines is set if the nodes' goroutines are delayed until the faults end.
@@ -112,6 +121,8 @@ type Cluster struct {
 	Elapsed time.Duration
 	// Failure is nil if the run has passed.
 	Failure *Failure
+	// HasKnownEnd is set if a known fault has ended the run, after which its recordings and histories prove nothing.
+	HasKnownEnd bool
 	// Refused is set if a damage trial has ended early, because the quorum need not recover. DeletedSnapshot is set
 	// if a fault has deleted a snapshot or a log start that the node may not miss, because its log has the same records.
 	Refused, DeletedSnapshot bool
@@ -126,11 +137,15 @@ type Cluster struct {
 	names   int
 	crashes []simhost.Crash // for the next processes that start
 
-	latencies  latencies
-	largeBytes int                            // written so far
-	warnings   map[*simhost.Process][]warning // guarded by logMu
-	trial      *trial                         // set once a trial has done its damage
-	absent     []*Node                        // the static voters that a trial has given up
+	restartsAtOnce bool
+	setbacks       int      // see [situation]
+	step           *step    // or nil
+	traffic        *traffic // or nil
+	latencies      latencies
+	largeBytes     int                            // written so far
+	warnings       map[*simhost.Process][]warning // guarded by logMu
+	trial          *trial                         // set once a trial has done its damage
+	absent         []*Node                        // the static voters that a trial has given up
 }
 
 // patience is the number of units after the last fault within which each wait for the cluster must end.
@@ -188,6 +203,7 @@ func (c *Cluster) drawWorld() {
 	}
 	c.World = simhost.NewWorld(c.Seed, c.Hardware)
 	c.drawDelays()
+	c.drawCircumstances()
 }
 
 func (c *Cluster) run() {
@@ -196,13 +212,20 @@ func (c *Cluster) run() {
 	for range c.Voters {
 		c.Add(&Node{Voter: true, Founder: true})
 	}
-	faults, steps := c.schedule(slices.Concat(c.faults(), c.steps(), c.ageing(), c.program.Begin(c), []Action{c.stallTransfer()}))
+	actions := slices.Concat(c.faults(), c.steps(), c.ageing(), c.program.Begin(c), []Action{c.stallTransfer()}, c.productionFaults())
+	faults, steps := c.schedule(actions)
 	if c.DamageTrial {
 		faults, steps = nil, nil
 	}
 	c.Go(func() { c.perform(faults) })
-	if c.Hostile {
+	// Nodes need more than a short unit to notice a fault or to delete a file, and damage leaves files behind.
+	isOrdinary := (c.Hostile || c.Production) && !c.DamageTrial && c.Unit >= 2*time.Second
+	checksService := isOrdinary && c.Production
+	if isOrdinary {
 		c.Go(c.watchResources)
+	}
+	if checksService {
+		c.startTraffic()
 	}
 	c.Settle()
 	if c.DamageTrial {
@@ -211,17 +234,27 @@ func (c *Cluster) run() {
 	if c.Script != nil {
 		c.Script()
 	}
+	var isFinishing bool
+	if checksService && c.hasFastLinks() {
+		c.Go(func() { c.watchOutages(&isFinishing) })
+	}
 	c.perform(steps)
 	c.Sleep(c.untilCalm())
 	c.Logf("the faults have ended")
 	c.Settle()
 	c.Counts["checked: progress of a node"] += len(c.Nodes)
+	if checksService {
+		c.checkCallers()
+	}
 	if c.Hostile {
 		c.outlastMinority()
 	}
+	isFinishing = true
 	c.program.Finish()
+	if isOrdinary {
+		c.CheckResourcesAtRest(c.program.Goroutines())
+	}
 	if c.Hostile {
-		c.checkResourcesAtRest()
 		c.Counts["action: delay of a goroutine"] += c.World.Delayed()
 	}
 	if c.DamageTrial {
@@ -337,11 +370,20 @@ func (c *Cluster) Until(goal string, attempt func() error) {
 	}
 }
 
-// Failf ends the run with a failure, unless it has ended.
+// Failf ends the run with a failure, unless it has ended. A known fault ends it without one.
 func (c *Cluster) Failf(kind, format string, args ...any) {
 	if c.ctx.Err() == nil {
-		c.Failure = &Failure{kind, fmt.Sprintf(format, args...)}
-		c.Logf("%v", c.Failure)
+		c.Reportf(kind, format, args...)
+		c.HasKnownEnd = c.Failure == nil
+		c.end()
+	}
+}
+
+// Reportf is [Cluster.Failf] for a failure that harms no later check. The run continues if the fault is known.
+func (c *Cluster) Reportf(kind, format string, args ...any) {
+	if f := (&Failure{kind, fmt.Sprintf(format, args...)}); c.ctx.Err() == nil && !c.isKnown(f) {
+		c.Failure = f
+		c.Logf("%v", f)
 		c.end()
 	}
 }

@@ -26,7 +26,7 @@ func (c *Cluster) drawDelays() {
 		Seed: r.Uint64(), Share: Pick(r, 4, 8, 16), Weight: delayWeight, Until: c.began.Add(c.Duration),
 		Lengths: []time.Duration{time.Microsecond, 2 * c.Hardware.Flush, 2 * trip, c.hardwareUnit() / 100, c.hardwareUnit() / 20},
 	})
-	c.disturb(c.Duration)
+	c.Disturb(c.Duration)
 	c.DelaysGoroutines = true
 }
 

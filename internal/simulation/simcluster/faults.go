@@ -52,7 +52,10 @@ func FlushesTake(each time.Duration) Fault {
 }
 
 // Reset aborts the node's connections.
-func Reset(n *Node, _ time.Duration) { n.Computer.ResetConnections() }
+func Reset(n *Node, _ time.Duration) {
+	n.c.Setback()
+	n.Computer.ResetConnections()
+}
 
 // WithoutNames breaks the node's resolver. It also resets the connections, or else a leader would need no name.
 var WithoutNames = Together(Inject(simhost.NoNames), Reset)
@@ -106,6 +109,7 @@ func Incoming(f simhost.Filter) Fault {
 
 // Filter filters the connections that one node opens to another.
 func Filter(from, to *Node, f simhost.Filter, d time.Duration) {
+	from.c.Setback() // it ends the open connections
 	from.Computer.SetFilter(to.Computer, f)
 	time.AfterFunc(d, func() { from.Computer.SetFilter(to.Computer, simhost.Accept) })
 }
@@ -128,4 +132,12 @@ func FewDescriptors(spare int) Fault {
 		noticed := max(c.Unit, 2*time.Second) / 8 // a node looks this often whether a shortage has ended
 		c.Shortages = append(c.Shortages, exchange.Shortage{Node: n.ID, From: c.Now(), Until: c.Now() + d + noticed})
 	}
+}
+
+// Unmount leaves the node with an empty mount point.
+func Unmount(n *Node, d time.Duration) {
+	exchange := func() { n.c.Must(n.Computer.Exchange(DataDir, "/unmounted")) }
+	n.ExpectDamage()
+	exchange()
+	time.AfterFunc(d, func() { n.c.Locked(exchange) })
 }

@@ -31,23 +31,25 @@ type latencies struct {
 	samples        []time.Duration
 }
 
-// disturb notes that commits may be slow for d from now, and for another unit while the nodes recover.
-func (c *Cluster) disturb(d time.Duration) {
+// Disturb notes that commits may be slow for d from now, and for another unit while the nodes recover.
+func (c *Cluster) Disturb(d time.Duration) {
 	c.latencies.disturbedUntil = max(c.latencies.disturbedUntil, c.Now()+d+c.Unit)
 }
 
-// boundsLatency reports whether the run checks latencies. With a limited bandwidth or large values, they also depend on
+// BoundsLatency reports whether the run checks latencies. With a limited bandwidth or large values, they also depend on
 // sizes.
-func (c *Cluster) boundsLatency() bool {
-	return c.BoundLatency && c.Hardware.Bandwidth == 0 && !c.Large
+func (c *Cluster) BoundsLatency() bool {
+	return c.BoundLatency && c.hasFastLinks()
 }
+
+func (c *Cluster) hasFastLinks() bool { return c.Hardware.Bandwidth == 0 && !c.Large }
 
 // Committed records that a commit has just ended, and fails the run if too many exceed the bound.
 func (c *Cluster) Committed(took time.Duration, bound Bound) {
 	l := &c.latencies
 	isDown := func(n *Node) bool { return !n.Running() }
 	disturbed := l.actions > 0 || c.Now()-took < l.disturbedUntil || slices.ContainsFunc(c.Nodes, isDown)
-	if disturbed || !c.boundsLatency() {
+	if disturbed || !c.BoundsLatency() {
 		return
 	}
 	l.samples = append(l.samples, took)
@@ -67,7 +69,7 @@ func (c *Cluster) Committed(took time.Duration, bound Bound) {
 // Burst makes overlapping writes after the faults have ended, about three in the time of a commit. The clients write too
 // seldom to show whether commits share their flushes.
 func (c *Cluster) Burst(bound Bound, write func()) {
-	if !c.boundsLatency() {
+	if !c.BoundsLatency() {
 		return
 	}
 	c.Sleep(c.latencies.disturbedUntil - c.Now())

@@ -32,6 +32,7 @@ func (c *Cluster) lastingFaults() []lastingFault {
 		{"restart-with-slow-disk", Together(Inject(simhost.SlowDisk), restart), ""},
 		{"isolate-with-hung-disk", Together(Inject(simhost.HungDisk), Isolate), ""},
 		{"all-slow-disks", Everywhere(FlushesTake(c.Unit * 7 / 20)), ""},
+		{"kill", Kill, ""},
 		{"pause", Inject(simhost.Paused), ""},
 		{"power", PowerOff, ""},
 		{"deaf", Deaf, ""},
@@ -72,7 +73,7 @@ func (c *Cluster) outlast(victim *Node, fault lastingFault) {
 	began, lasts := c.Now(), lastingUnits*c.Unit
 	c.Logf("node %d gets a lasting fault: %s", victim.ID, fault.name)
 	c.Counts["action: lasting "+fault.name]++
-	c.disturb(lasts)
+	c.Disturb(lasts)
 	fault.inject(victim, lasts)
 	for _, n := range others {
 		c.within(began+servesUnits*c.Unit, func() error {
@@ -84,7 +85,7 @@ func (c *Cluster) outlast(victim *Node, fault lastingFault) {
 	victim.Shunned = false
 	c.Counts["checked: majority beside a lasting fault"]++
 	c.Sleep(began + asksUnits*c.Unit - c.Now())
-	if fault.name != "pause" && fault.name != "power" {
+	if !slices.Contains([]string{"kill", "pause", "power"}, fault.name) {
 		c.checkExplanation(victim, fault, began)
 	}
 	if fault.name == "all-slow-disks" { // no election might succeed, so the leader must stay
@@ -94,7 +95,7 @@ func (c *Cluster) outlast(victim *Node, fault lastingFault) {
 	c.Sleep(began + lasts - c.Now())
 	c.Settle()
 	stopWatching()
-	c.disturb(0)
+	c.Disturb(0)
 }
 
 // within repeats an attempt until it succeeds. The run fails after a deadline.

@@ -46,8 +46,10 @@ type Node struct {
 	serves, stops time.Time
 	// damaged is set until the repair of a damaged file must be over, and everDamaged from then on too.
 	damaged, everDamaged bool
-	downUntil            time.Duration
-	lastExit             error
+	// hasHadNames is set if the name server worked when the process finished its start.
+	hasHadNames bool
+	downUntil   time.Duration
+	lastExit    error
 }
 
 // Addr returns the address of the quorum's listener.
@@ -55,6 +57,8 @@ func (n *Node) Addr() string { return fmt.Sprint(n.Name, ":", Port) }
 
 // Running reports whether the node has a process.
 func (n *Node) Running() bool { return n.Process != nil && !n.Process.Dead() }
+
+func (n *Node) isServing() bool { return n.Running() && !n.serves.IsZero() && n.stops.IsZero() }
 
 // Others returns the other members.
 func (n *Node) Others() []*Node {
@@ -119,6 +123,7 @@ func (c *Cluster) AddUnsupervised(n *Node) *Node {
 		n.Name = c.newName()
 	}
 	n.c, n.Computer = c, c.World.NewComputer(n.Name)
+	n.Computer.SetNetwork(c.Network)
 	c.Nodes = append(c.Nodes, n)
 	return n
 }
@@ -129,10 +134,17 @@ func (c *Cluster) Retire(r Random, n *Node) {
 	n.Computer.PowerOff(Pick(r, 0, 24*time.Hour))
 }
 
+// restartDelay is systemd's default for RestartSec.
+const restartDelay = 100 * time.Millisecond
+
 // supervise starts a node whenever it has no process, as a service manager does.
 func (c *Cluster) supervise(r Random, n *Node) {
 	for {
-		c.Sleep(c.Unit/20 + r.UpTo(c.Unit/2))
+		delay := c.Unit/20 + r.UpTo(c.Unit/2)
+		if c.restartsAtOnce {
+			delay, n.downUntil = restartDelay, 0
+		}
+		c.Sleep(delay)
 		if !slices.Contains(c.Nodes, n) {
 			return
 		}
@@ -147,7 +159,7 @@ func (c *Cluster) supervise(r Random, n *Node) {
 func (c *Cluster) Launch(n *Node) *simhost.Process {
 	p := c.start(n.Computer)
 	n.Process, n.serves, n.stops = p, time.Time{}, time.Time{}
-	c.disturb(0)
+	c.Disturb(0)
 	c.Logf("node %d starts on %s", n.ID, n.Name)
 	c.Go(func() {
 		c.exited(n, p, c.serve(n, p))
@@ -155,6 +167,7 @@ func (c *Cluster) Launch(n *Node) *simhost.Process {
 	})
 	c.Go(func() {
 		c.awaitExit(p)
+		c.Setback()
 		c.Logf("node %d is down", n.ID)
 		c.checkOwnDamage(n, p)
 	})
@@ -220,7 +233,7 @@ func (c *Cluster) Tool(n *Node, run func(*simhost.Process) error) error {
 // Serving reports that a node's process has finished its start.
 func (c *Cluster) Serving(n *Node, p *simhost.Process) {
 	if n.Process == p {
-		n.serves = time.Now()
+		n.serves, n.hasHadNames = time.Now(), !n.Computer.Had(0, nameFaults...)
 	}
 }
 

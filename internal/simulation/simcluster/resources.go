@@ -29,7 +29,7 @@ const (
 )
 
 // excess describes the first bound that a node exceeds, or returns nil.
-func (c *Cluster) excess(n *Node, attempts int) error {
+func (c *Cluster) excess(n *Node, programGoroutines, attempts int) error {
 	if !n.Running() {
 		return nil
 	}
@@ -38,7 +38,7 @@ func (c *Cluster) excess(n *Node, attempts int) error {
 	segments := countFunc(names, isSegment)
 	parts := countFunc(names, isPartlyReceived)
 	conns, nodes := u.Dialed+u.Accepted, max(len(c.Nodes), len(n.Peers))
-	ownGoroutines := nodeGoroutines + c.program.Goroutines()
+	ownGoroutines := nodeGoroutines + programGoroutines
 	for _, r := range []struct {
 		what      string
 		has, most int
@@ -86,7 +86,7 @@ func (c *Cluster) watchResources() {
 		commits := c.Counts[AcknowledgedWrites] > writes
 		writes = c.Counts[AcknowledgedWrites]
 		for _, n := range c.Nodes {
-			err := c.excess(n, attemptsPerNode)
+			err := c.excess(n, c.program.Goroutines(), attemptsPerNode)
 			if err == nil || n.Computer.Blocks() {
 				delete(exceeded, n.Process)
 			} else if commits {
@@ -99,12 +99,13 @@ func (c *Cluster) watchResources() {
 	}
 }
 
-// checkResourcesAtRest requires each node to come within the bounds, and to delete the files that it does not need.
-func (c *Cluster) checkResourcesAtRest() {
+// CheckResourcesAtRest requires each node to come within the bounds, and to delete the files that it does not need. The
+// argument is the result of [Program.Goroutines].
+func (c *Cluster) CheckResourcesAtRest(programGoroutines int) {
 	deadline := c.Now() + leakUnits*c.Unit
 	for _, n := range c.Nodes {
 		for {
-			err := errors.Join(c.excess(n, 1), leftovers(n))
+			err := errors.Join(c.excess(n, programGoroutines, 1), leftovers(n))
 			if err == nil {
 				break
 			}

@@ -20,7 +20,7 @@ func (c *Cluster) Rush(operate func(r Random, n *Node, client int)) Action {
 		}
 		victims := Pick(r, []*Node{n}, []*Node{n}, c.Nodes, nil)
 		commit := c.Hardware.Flush + 2*c.Hardware.Latency
-		c.disturb(rushClients * rushOperations * commit)
+		c.Disturb(rushClients * rushOperations * commit)
 		c.Go(func() {
 			c.Sleep(r.UpTo(rushOperations * commit))
 			if c.Calm() {

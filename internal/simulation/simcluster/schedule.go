@@ -14,6 +14,9 @@ type Action struct {
 	Step bool
 	// EveryRun marks a fault that occurs about three times in each run, besides those that the run draws.
 	EveryRun bool
+	// OneRunIn, if not 0, marks an action of production. It occurs once or twice in one of that many runs, and changes no
+	// other event of a seed.
+	OneRunIn int
 	// Allowed, if not nil, reports whether the action applies to a node now.
 	Allowed func(*Node) bool
 	Do      func(Random, *Node)
@@ -37,6 +40,8 @@ func (e Event) String() string {
 
 // schedule draws the events. A run has only about half of the actions, so that it repeats and combines those more.
 func (c *Cluster) schedule(actions []Action) (faults, steps []Event) {
+	ofProduction := slices.DeleteFunc(slices.Clone(actions), func(a Action) bool { return a.OneRunIn == 0 || !c.Production })
+	actions = slices.DeleteFunc(actions, func(a Action) bool { return a.OneRunIn > 0 })
 	r, count := c.Random.Fork(), 0
 	newEvent := func(a Action, at time.Duration) Event {
 		count++
@@ -62,7 +67,22 @@ func (c *Cluster) schedule(actions []Action) (faults, steps []Event) {
 			faults = append(faults, newEvent(a, at))
 		}
 	}
-	slices.SortStableFunc(faults, func(a, b Event) int { return cmp.Compare(a.At, b.At) })
+	for _, a := range ofProduction {
+		r = c.Source(a.Name)
+		if !r.OneIn(a.OneRunIn) {
+			continue
+		}
+		for range 1 + r.IntN(2) {
+			if e := newEvent(a, r.UpTo(c.Duration)); !a.Step {
+				faults = append(faults, e)
+			} else if c.Operator {
+				steps = append(steps, e)
+			}
+		}
+	}
+	byTime := func(a, b Event) int { return cmp.Compare(a.At, b.At) }
+	slices.SortStableFunc(faults, byTime)
+	slices.SortStableFunc(steps, byTime)
 	return faults, steps
 }
 
@@ -88,8 +108,14 @@ func (c *Cluster) perform(events []Event) {
 		c.Counts["action: "+e.Name]++
 		c.Logf("%v", e)
 		c.latencies.actions++
+		if e.action.Step {
+			c.step = &step{n, c.VoterNodes()}
+		}
 		e.action.Do(e.random, n)
+		if e.action.Step {
+			c.step = nil
+		}
 		c.latencies.actions--
-		c.disturb(0)
+		c.Disturb(0)
 	}
 }

@@ -1,6 +1,7 @@
 package simhost
 
 import (
+	"maps"
 	"net/netip"
 	"slices"
 	"sync/atomic"
@@ -32,6 +33,12 @@ const (
 	Throttled
 	// NoNames fails its lookups of names.
 	NoNames
+	// FailingNames fails them as a name server does that is down, which does not say that a name is unknown.
+	FailingNames
+	// SlowNames makes each lookup take slowLookup.
+	SlowNames
+	// StaleNames answers each lookup as it did when the fault began.
+	StaleNames
 	// off makes its address silent.
 	off
 	faultKinds
@@ -47,19 +54,21 @@ const (
 type Computer struct {
 	fixedFlush atomic.Int64 // see [Computer.SlowFlushes]
 
-	w         *World
-	name      string
-	ip        netip.Addr
-	disk      *fs.Double
-	until     [faultKinds]time.Time
-	cutUntil  map[*Computer]time.Time // by receiver
-	routes    map[*Computer]route     // by receiver
-	processes []*Process
-	listeners map[uint16]*listener
-	locks     map[string]*Process
-	lastPort  uint16
-	outages   int
-	late      latePacket
+	w          *World
+	name       string
+	ip         netip.Addr
+	disk       *fs.Double
+	until      [faultKinds]time.Time
+	cutUntil   map[*Computer]time.Time // by receiver
+	routes     map[*Computer]route     // by receiver
+	processes  []*Process
+	listeners  map[uint16]*listener
+	locks      map[string]*Process
+	lastPort   uint16
+	outages    int
+	late       latePacket
+	network    Network
+	staleNames map[string]netip.Addr // with StaleNames
 
 	capacity       int64 // of a FullDisk, or 0 if deleting files does not help
 	maxDescriptors int   // with FewDescriptors
@@ -113,6 +122,9 @@ func (c *Computer) Disk() fs.FS {
 func (c *Computer) Inject(t Fault, d time.Duration) {
 	c.w.mu.Lock()
 	defer c.w.mu.Unlock()
+	if t == StaleNames && !c.has(t) {
+		c.staleNames = maps.Clone(c.w.names)
+	}
 	c.until[t] = later(c.until[t], time.Now().Add(d))
 	if t == FullDisk {
 		c.capacity = 0
@@ -213,6 +225,11 @@ func (c *Computer) Had(recent time.Duration, faults ...Fault) bool {
 	defer c.w.mu.Unlock()
 	since := time.Now().Add(-recent)
 	return slices.ContainsFunc(faults, func(f Fault) bool { return c.until[f].After(since) })
+}
+
+// IsSlow reports whether a fault has slowed the computer's disk or links down in the most recent time.
+func (c *Computer) IsSlow(recent time.Duration) bool {
+	return c.fixedFlush.Load() > 0 || c.Had(recent, SlowDisk, Delayed, Throttled)
 }
 
 // SlowFlushes makes each flush take the same time, for a while.

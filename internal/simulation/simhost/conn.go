@@ -34,6 +34,7 @@ type conn struct {
 	unread           int       // bytes in the inbox
 	sendsUntil       time.Time // when the link has carried the bytes written so far
 	resetAt          time.Time
+	usedAt           time.Time // see [conn.noteUse]
 	closed           bool
 	dropped          bool // a firewall discards its packets
 	dialed, accepted bool // with neither, it waits in a backlog and needs no descriptor
@@ -160,6 +161,7 @@ func (c *conn) link() (latency time.Duration, bandwidth int) {
 // send sends the part of b that fits into the window, and returns its length.
 func (c *conn) send(b []byte) int {
 	latency, bandwidth := c.link()
+	c.noteUse(latency)
 	if c.peer.closed && !c.dropped { // its computer responds with a reset, once it has power and can be reached
 		from, to := c.owner.computer, c.peer.owner.computer
 		reachable := later(to.until[off], later(from.cutUntil[to], to.cutUntil[from]))

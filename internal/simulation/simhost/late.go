@@ -23,9 +23,9 @@ func (c *Computer) DelayPacket(to *Computer, content []byte, d time.Duration) {
 // departure returns when a write leaves the computer.
 func (c *Computer) departure(to *Computer, b []byte) time.Time {
 	late := c.late
-	if to != late.to || !pending(late.arrives) || !bytes.Contains(b, late.content) {
+	if to != late.to || late.content == nil || !pending(late.arrives) || !bytes.Contains(b, late.content) {
 		return time.Now()
 	}
-	c.late = latePacket{}
+	c.late.content = nil
 	return late.arrives
 }

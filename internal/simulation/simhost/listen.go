@@ -41,17 +41,6 @@ func (c *Computer) ephemeralPort() uint16 {
 	return firstEphemeral | c.lastPort
 }
 
-func (p *Process) lookup(name string) ([]netip.Addr, error) {
-	if ip, err := netip.ParseAddr(name); err == nil {
-		return []netip.Addr{ip}, nil
-	}
-	ip, known := p.w.names[name]
-	if !known || p.computer.has(NoNames) {
-		return nil, &net.DNSError{Err: "no such host", Name: name, IsNotFound: true}
-	}
-	return []netip.Addr{ip}, nil
-}
-
 // listen binds a port of the computer's only address, whichever host addr names.
 func (p *Process) listen(addr string) (host.Listener, error) {
 	_, port, err := splitAddr(addr)
@@ -120,8 +109,8 @@ func (p *Process) dial(ctx context.Context, _, addr string) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
+	ips, unknown := p.lookup(ctx, name)
 	p.w.mu.Lock()
-	ips, unknown := p.lookup(name)
 	var to *Computer
 	if unknown == nil {
 		to = p.w.computers[ips[0]]
@@ -167,14 +156,29 @@ func (p *Process) connect(addr netip.AddrPort) (net.Conn, error) {
 		return nil, nil
 	case filter == NoRoute:
 		return nil, socketError("dial", syscall.EHOSTUNREACH)
-	case filter == Refuse || l == nil:
+	case filter == Refuse || l == nil && !to.network.Proxy:
 		return nil, socketError("dial", syscall.ECONNREFUSED)
+	case l == nil:
+		client, proxy := p.pair(&Process{w: p.w, computer: to}, addr)
+		proxy.close()
+		return client, nil
 	}
-	client, server := p.newConn(netip.AddrPortFrom(from.ip, from.ephemeralPort())), l.owner.newConn(addr)
-	client.peer, server.peer, client.dialed = server, client, true
+	client, server := p.pair(l.owner, addr)
 	l.backlog = append(l.backlog, server)
 	l.accepting.wake()
 	return client, nil
+}
+
+// pair returns the ends of a new connection to another process.
+func (p *Process) pair(to *Process, addr netip.AddrPort) (client, server *conn) {
+	from := p.computer
+	client, server = p.newConn(netip.AddrPortFrom(from.ip, from.ephemeralPort())), to.newConn(addr)
+	client.peer, server.peer, client.dialed = server, client, true
+	client.usedAt, client.sendsUntil = time.Now(), time.Now()
+	for range 2 * from.network.HandshakeTrips {
+		client.sendsUntil = client.sendsUntil.Add(from.drawLatency(to.computer))
+	}
+	return client, server
 }
 
 func socketError(op string, err error) error { return &net.OpError{Op: op, Net: "tcp", Err: err} }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"net/netip"
 	"os"
 	"path"
 	"slices"
@@ -65,11 +64,7 @@ func (c *Computer) Start(environ ...string) *Process {
 		ReadText: func(name string) ([]byte, error) { return fs.ReadFile(files{p}, name) },
 		Name:     func() string { return name },
 		Environ:  func() []string { return environ },
-		Lookup: func(_ context.Context, name string) ([]netip.Addr, error) {
-			p.w.mu.Lock()
-			defer p.w.mu.Unlock()
-			return p.lookup(name)
-		},
+		Lookup:   p.lookup,
 	}
 	c.processes = append(c.processes, p)
 	return p

@@ -27,6 +27,7 @@ func (k *Program) actions() []simcluster.Action {
 		leads := n.Voter && n.ID == k.leader // a broker, which has no listener, may have got a former leader's id
 		return leads && k.plain() && k.c.Counts["action: crowd"] == 0
 	}
+	firstLeftover := func(*simcluster.Node) bool { return k.c.Counts["action: leftover-disk"] == 0 }
 	faults := []simcluster.Action{k.c.Rush(k.rush)}
 	if k.c.Hostile {
 		faults = append(faults, []simcluster.Action{{Name: "silent-broker", Do: k.silenceBroker}, {Name: "burst", Do: k.burst}}...)
@@ -46,6 +47,8 @@ func (k *Program) actions() []simcluster.Action {
 		{Name: "back-up", Step: true, Allowed: votes, Do: k.backUp},
 		{Name: "recover", Step: true, Allowed: votes, Do: k.recover},
 		{Name: "mistake", Step: true, Allowed: votes, Do: k.mistake},
+		{Name: "leftover-disk", Step: true, OneRunIn: 4, Allowed: firstLeftover, Do: k.startOnLeftoverDisk},
+		k.c.StartTwice(k.startAgain),
 	}...)
 }
 

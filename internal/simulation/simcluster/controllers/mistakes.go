@@ -175,3 +175,11 @@ func (v voterCopy) recoverBesideLeader() error {
 	})
 	return err
 }
+
+// startAgain runs a node's start script beside its running process.
+func (k *Program) startAgain(n *simcluster.Node, p *simhost.Process) error {
+	if k.formatted[n] {
+		k.format(n, p) // it may refuse, or find nothing to do
+	}
+	return k.c.CallIn(p, 0, func(context.Context) error { return start(p, io.Discard, k.c.Output(p)) })
+}

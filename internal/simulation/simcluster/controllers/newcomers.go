@@ -1,7 +1,6 @@
 package controllers
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"io"
@@ -206,13 +205,8 @@ func (k *Program) admit(r simcluster.Random, n *simcluster.Node) (admitted bool)
 
 // checkUnmixed fails the run if a node has stored records of a cluster. Its first batch and its snapshots all name its founder.
 func (k *Program) checkUnmixed(n *simcluster.Node, founder, cluster string) {
-	disk, dir := n.Computer.Disk(), path.Join(simcluster.DataDir, metadata.LogDir)
-	names, _ := disk.List(dir) // it may have no log yet
-	for _, name := range names {
-		content, _ := fs.ReadFile(disk, path.Join(dir, name)) // the node may just have deleted it
-		if bytes.Contains(content, []byte(founder)) {
-			k.c.Failf("mixed", "%s of node %d has records of cluster %s, which is not its own", name, n.ID, cluster)
-		}
+	if name := fileWith(n, founder, func(string) bool { return true }); name != "" {
+		k.c.Failf("mixed", "%s of node %d has records of cluster %s, which is not its own", name, n.ID, cluster)
 	}
 	k.c.Counts[NewcomerChecked]++
 }

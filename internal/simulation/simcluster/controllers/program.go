@@ -124,6 +124,12 @@ func (k *Program) Trouble(n *simcluster.Node) string {
 	return ""
 }
 
+// CommandTime implements [simcluster.Program]. In virtual time, a controller takes none.
+func (*Program) CommandTime() time.Duration { return 0 }
+
+// IsSlow implements [simcluster.Program].
+func (*Program) IsSlow() bool { return false }
+
 // Leader implements [simcluster.Program].
 func (k *Program) Leader() int { return k.leader }
 
@@ -158,6 +164,7 @@ func (k *Program) Finish() {
 	k.c.Until("describe the quorum", func() error {
 		q, err := k.describe()
 		committed = q.HighWatermark
+		k.checkListeners(q)
 		return err
 	})
 	k.c.Logf(ReadsMetrics)

@@ -20,7 +20,8 @@ type replicaState = kmsg.DescribeQuorumResponseTopicPartitionReplicaState
 // quorum is a leader's description of its quorum.
 type quorum struct {
 	kmsg.DescribeQuorumResponseTopicPartition
-	addrs map[int]string // of the voters
+	addrs     map[int]string // of the voters
+	listeners map[int]int    // their number, by voter
 }
 
 func (k *Program) describe() (quorum, error) {
@@ -29,8 +30,9 @@ func (k *Program) describe() (quorum, error) {
 		return quorum{}, fmt.Errorf("no leader describes the quorum: %w", err)
 	}
 	r := response.(*kmsg.DescribeQuorumResponse)
-	q := quorum{r.Topics[0].Partitions[0], map[int]string{}}
+	q := quorum{r.Topics[0].Partitions[0], map[int]string{}, map[int]int{}}
 	for _, n := range r.Nodes {
+		q.listeners[int(n.NodeID)] = len(n.Listeners)
 		for _, l := range n.Listeners {
 			if l.Name == ListenerName {
 				q.addrs[int(n.NodeID)] = fmt.Sprint(l.Host, ":", l.Port)
@@ -38,6 +40,19 @@ func (k *Program) describe() (quorum, error) {
 		}
 	}
 	return q, nil
+}
+
+// checkListeners requires a dynamic quorum to name all listeners of its voters, as Kafka does. The operator adds a voter
+// with one listener, and the voter then updates its own entry.
+func (k *Program) checkListeners(q quorum) {
+	if !k.twoListeners || !k.dynamic {
+		return
+	}
+	for _, n := range k.c.VoterNodes() {
+		if q.listeners[n.ID] == 1 {
+			k.c.Reportf("rejected", "the description of voter %d names only one of its two listeners", n.ID)
+		}
+	}
 }
 
 // describeCommitted returns a description whose voters are committed: the same leader has committed a write after it.

@@ -28,6 +28,9 @@ func (e *Program) actions() []simcluster.Action {
 	ofNode := func(name string, do func(ctx context.Context, r *replica, other int) error) simcluster.Action {
 		return simcluster.Action{Name: name, Step: true, Allowed: isOpen, Do: func(r simcluster.Random, n *simcluster.Node) {
 			other := simcluster.Pick(r, c.Nodes...).ID
+			if name == "transfer" {
+				c.Setback()
+			}
 			err := e.call(n, attemptUnits, func(ctx context.Context, r *replica) error { return do(ctx, r, other) })
 			c.Logf("%s returns %v", name, err)
 		}}
@@ -59,6 +62,8 @@ func (e *Program) actions() []simcluster.Action {
 		{Name: "restore-backup", Step: true, Do: e.restoreBackup},
 		{Name: "restore-survivor", Step: true, Do: e.restoreSurvivor},
 		{Name: "mistake", Step: true, Allowed: isOpen, Do: e.mistake},
+		{Name: "any-calls", OneRunIn: 1, Allowed: isOpen, Do: e.callAnything},
+		c.StartTwice(e.openAgain),
 	}...)
 }
 
@@ -111,7 +116,7 @@ func (e *Program) removeTooEarly(_ simcluster.Random, n *simcluster.Node) {
 	others := slices.DeleteFunc(c.VoterNodes(), func(other *simcluster.Node) bool { return other == n })
 	down, up := others[0], others[1]
 	down.Held = true
-	down.Computer.ResetConnections() // so that no delayed fetch makes it look alive
+	simcluster.Reset(down, 0) // so that no delayed fetch makes it look alive
 	down.Computer.PowerOff(0)
 	c.Await(n)
 	c.Await(up)

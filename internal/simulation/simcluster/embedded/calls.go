@@ -90,7 +90,12 @@ func (e *Program) perform(n *simcluster.Node, series ...*operation) error {
 // send begins a call, and returns the function that completes it. Both run without the cluster's lock.
 func (e *Program) send(run context.Context, r *replica, o *operation) (await func()) {
 	ctx, input := r.watch(run, string(o.Method), o.Timeout), o.numbered()
-	e.c.Locked(func() { e.ledger.sending(r, o) })
+	e.c.Locked(func() {
+		e.ledger.sending(r, o)
+		if o.Method == QueryStale {
+			r.machine.staleCalls++
+		}
+	})
 	var future *replicated.Future
 	if o.Method == Submit {
 		future = r.Submit(ctx, input)
@@ -117,6 +122,9 @@ func (e *Program) send(run context.Context, r *replica, o *operation) (await fun
 
 // returned checks the outcome of a call.
 func (e *Program) returned(r *replica, o *operation, out Outcome) {
+	if o.Method == QueryStale {
+		r.machine.staleCalls--
+	}
 	if r.machine.process.Dead() {
 		out.Err = replicated.ErrUnknown
 	}
@@ -211,9 +219,13 @@ func (e *Program) Call(entrance int, kind simcluster.CallKind, timeout time.Dura
 		return e.Perform(n, Request{Method: Apply, Input: e.Command(e.random, 0), Timeout: timeout})[0].Err
 	case simcluster.Read:
 		return e.read(n, Query, timeout)
+	case simcluster.EmptyWrite:
+		return e.Manage(n, timeout, func(ctx context.Context, n *replicated.Node) error {
+			_, err := n.NewSession(ctx)
+			return err
+		})
 	}
 	return e.Manage(n, timeout, func(ctx context.Context, n *replicated.Node) error {
-		const stranger = 99
 		if answer := n.TransferLeadership(ctx, stranger); answer == nil || !strings.Contains(answer.Error(), "is not a voter") {
 			return fmt.Errorf("a transfer to a stranger returns %v", answer)
 		}

@@ -25,6 +25,7 @@ type client struct {
 // rush performs an operation in a rush. Half of the clients send commands to one node.
 func (e *Program) rush(r simcluster.Random, n *simcluster.Node, number int) {
 	c := &client{Program: e, id: e.Clients + number, random: r, impatient: number%4 == 0}
+	n = e.c.AvoidTraffic(r, n)
 	switch {
 	case number%8 == 2:
 		c.callInOrder(simcluster.Pick(r, n, c.node()), c.drawSeries())
@@ -46,7 +47,7 @@ func (c *client) run() {
 }
 
 func (c *client) node() *simcluster.Node {
-	return cmp.Or(c.at, simcluster.Pick(c.random, c.c.Nodes...))
+	return cmp.Or(c.at, c.c.AvoidTraffic(c.random, simcluster.Pick(c.random, c.c.Nodes...)))
 }
 
 // operate runs the next operation, and reports whether it has taken effect.

@@ -43,21 +43,32 @@ func (c *callContext) release() (took time.Duration) {
 	c.isReleased.Store(true)
 	c.cancel()
 	took = time.Since(c.began)
-	var allowed time.Duration
-	if cluster := c.r.machine.e.c; cluster.DelaysGoroutines {
-		allowed = cluster.Unit
-	}
-	if late := took - c.timeout; late > allowed && !c.r.member.Computer.Had(took, simhost.Paused) {
+	if late := took - c.timeout; late > c.allowance(took) {
 		c.fail(fmt.Sprintf("has returned %v after its deadline", late))
 	}
 	return took
+}
+
+// allowance returns how long after its deadline a call may return.
+func (c *callContext) allowance(took time.Duration) (allowed time.Duration) {
+	cluster, computer := c.r.machine.e.c, c.r.member.Computer
+	// A backup empties its directory again, and waits for a machine on disk, as the manual says.
+	isBackup := c.method == "Backup"
+	isHeldUp := c.r.machine.db.disk != nil || computer.BlockedWithin(took) || computer.IsSlow(took)
+	switch {
+	case computer.Had(took, simhost.Paused), isBackup && isHeldUp:
+		return NoDeadline
+	case isBackup || cluster.DelaysGoroutines:
+		return cluster.Unit
+	}
+	return 0
 }
 
 func (c *callContext) fail(what string) {
 	cluster := c.r.machine.e.c
 	cluster.Locked(func() {
 		if !c.r.machine.process.Dead() {
-			cluster.Failf(BrokenPromise, "a call of %s at node %d %s", c.method, c.r.member.ID, what)
+			cluster.Reportf(BrokenPromise, "a call of %s at node %d %s", c.method, c.r.member.ID, what)
 		}
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"strings"
 	"syscall"
 	"time"
 
@@ -83,7 +84,7 @@ var errOpenTimedOut = errors.New("Open has timed out")
 
 // Start runs an application that embeds a node, until that stops or the process gets SIGTERM. A founder has Bootstrap set.
 func (e *Program) Start(n *simcluster.Node, p *simhost.Process) error {
-	r := &replica{member: n, machine: e.newMachine(p, e.databaseOf(n))}
+	r := &replica{member: n, machine: e.newMachine(n, p, e.databaseOf(n))}
 	e.replicas[n], r.machine.trace = r, e.c.TraceFile(n)
 	cfg := e.config(n, r.machine)
 	n.Peers = simcluster.Addrs(e.c.Nodes)
@@ -113,21 +114,58 @@ func (e *Program) main(p *simhost.Process, cfg replicated.Config, r *replica) er
 		case <-running.Done():
 		}
 	}()
-	opening, cancel := withTimeout(running, cmp.Or(e.openTimeout, NoDeadline))
-	defer cancel()
-	opened, err := replicated.Open(opening, cfg)
-	if ended := opening.Err(); ended != nil && errors.Is(err, ended) {
-		return errors.Join(ended, err) // Open first reports what it has waited for
-	} else if err != nil {
+	opened, err := e.openNode(running, cfg, r.machine)
+	if err != nil {
 		return err
 	}
-	e.c.Locked(func() {
+	c := e.c
+	c.Locked(func() {
 		r.Node = opened
-		e.c.Serving(r.member, p)
+		c.Serving(r.member, p)
 	})
-	for range opened.Leaders(running) { // until a signal, or until the node stops
+	for leader := range opened.Leaders(running) { // until a signal, or until the node stops
+		c.Locked(func() { r.machine.hasLed = r.machine.hasLed || leader == cfg.ID })
 	}
-	return opened.Close()
+	if e.livesOn && !p.Dead() {
+		c.Locked(func() { e.callAnything(e.random, r.member) })
+		time.Sleep(c.Unit / 16)
+		defer time.Sleep(c.Unit / 4)
+	}
+	if err := opened.Close(); err != nil {
+		return err
+	}
+	c.Locked(r.machine.closed)
+	return opened.Close() // as a deferred call would
+}
+
+// openNode calls Open. An application that repeats a failed call begins with a short deadline, and doubles that.
+func (e *Program) openNode(running context.Context, cfg replicated.Config, m *machine) (*replicated.Node, error) {
+	longest := cmp.Or(e.openTimeout, NoDeadline)
+	timeout := longest
+	if e.repeatsOpen {
+		timeout = e.c.Unit / 2
+	}
+	for ; ; timeout = min(2*timeout, longest) {
+		opening, cancel := withTimeout(running, timeout)
+		opened, err := replicated.Open(opening, cfg)
+		if ended := opening.Err(); ended != nil && errors.Is(err, ended) {
+			err = errors.Join(ended, err) // Open first reports what it has waited for
+		}
+		cancel()
+		if m.isReused && !m.process.Dead() && err != nil && strings.Contains(err.Error(), "another process is using it") {
+			e.c.Locked(func() { e.c.Failf(BrokenPromise, afterFailedOpen+"node %d still holds its directory", cfg.ID) })
+		}
+		mayPass := errors.Is(err, context.DeadlineExceeded) || simcluster.CausedBy(err, simcluster.Is[*simhost.FaultError])
+		if !mayPass || timeout == longest || running.Err() != nil {
+			return opened, err
+		}
+		e.c.Locked(func() {
+			m.isReused = true
+			e.c.Counts["action: repeat a failed Open"]++
+			e.c.Logf("node %d repeats Open after: %v", cfg.ID, err)
+		})
+		time.Sleep(e.c.Unit / 20)
+	}
 }
 
 // open returns the replica of a node if it serves, or nil.

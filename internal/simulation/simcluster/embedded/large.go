@@ -41,7 +41,7 @@ func (e *Program) bursts() []simcluster.Action {
 	}
 	return []simcluster.Action{{Name: "burst", Do: func(r simcluster.Random, n *simcluster.Node) {
 		for range burstSessions {
-			e.c.Go(func() { e.openSessionAt(n) })
+			e.c.Go(func() { e.Call(n.ID, simcluster.EmptyWrite, attemptUnits*e.c.Unit) })
 		}
 		if !e.c.Large || !e.MayPad || e.c.Counts["action: burst"] > 1 {
 			return

@@ -1,7 +1,6 @@
 package embedded
 
 import (
-	"context"
 	"time"
 
 	"github.com/quorate/quorate/impl/core"
@@ -35,11 +34,4 @@ func (t *commitTimer) Stepped(began, ended time.Time, s node.State) {
 }
 
 // openSession makes a write at the leader that leaves the machine unchanged. Its commitTimer sees the outcome.
-func (e *Program) openSession() { e.openSessionAt(e.c.Node(e.Leader())) }
-
-func (e *Program) openSessionAt(n *simcluster.Node) {
-	e.call(n, attemptUnits, func(ctx context.Context, r *replica) error {
-		_, err := r.NewSession(ctx)
-		return err
-	})
-}
+func (e *Program) openSession() { e.Call(e.Leader(), simcluster.EmptyWrite, attemptUnits*e.c.Unit) }

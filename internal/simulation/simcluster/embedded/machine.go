@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/replicated"
+	"github.com/quorate/quorate/internal/simulation/simcluster"
 	"github.com/quorate/quorate/internal/simulation/simhost"
 )
 
@@ -44,50 +45,68 @@ var (
 // machine is what one process gives to its node in place of the workload's machine. It takes time, fails on demand, and
 // reports to the ledger.
 type machine struct {
-	e       *Program
-	process *simhost.Process
-	db      *database
-	trace   string // where its node records, or ""
+	contract
+	e        *Program
+	id       int // of its node
+	computer *simhost.Computer
+	process  *simhost.Process
+	db       *database
+	trace    string // where its node records, or ""
 	// detached is set for a node outside the cluster, whose commands the ledger ignores.
 	detached bool
 
 	stalledUntil, slowUntil time.Duration
 	busyUntil               time.Duration // the end of its latest call
 	failSnapshot, failWrite bool
+	transactions            int // of a database
+	// waitsForViews is set while a transaction does. isReused is set once Open has failed with this machine.
+	waitsForViews, isReused bool
 	// hung keeps the machine's calls from returning.
 	hung bool
 }
 
-func (e *Program) newMachine(p *simhost.Process, db *database) *machine {
-	return &machine{e: e, process: p, db: db, detached: e.SeveralClusters}
+func (e *Program) newMachine(n *simcluster.Node, p *simhost.Process, db *database) *machine {
+	return &machine{e: e, id: n.ID, computer: n.Computer, process: p, db: db, detached: e.SeveralClusters}
 }
 
 // forNode returns m with the methods that the workload's machine has.
 func (m *machine) forNode() replicated.StateMachine {
 	_, batches := m.db.user.(replicated.BatchMachine)
-	switch onDisk := (diskMachine{m}); {
+	onDisk, marker := diskMachine{m}, concurrent{m}
+	switch {
 	case batches && m.e.Concurrent:
-		return struct {
-			batchMachine
-			concurrent
-		}{batchMachine: batchMachine{onDisk}}
+		return concurrentBatchMachine{batchMachine{onDisk}, marker}
 	case batches:
 		return batchMachine{onDisk}
+	case m.db.disk != nil && m.e.Concurrent:
+		return concurrentDiskMachine{onDisk, marker}
 	case m.db.disk != nil:
 		return onDisk
 	case m.e.Concurrent:
-		return struct {
-			*machine
-			concurrent
-		}{machine: m}
+		return concurrentMachine{m, marker}
 	}
 	return m
 }
 
 // concurrent makes a machine a [replicated.ConcurrentMachine].
-type concurrent struct{}
+type concurrent struct{ of *machine }
 
-func (concurrent) QueriesRunBesideApply() {}
+func (c concurrent) QueriesRunBesideApply() { c.of.forbidden("QueriesRunBesideApply") }
+
+type (
+	concurrentMachine struct {
+		*machine
+		concurrent
+	}
+	concurrentDiskMachine struct {
+		diskMachine
+		concurrent
+	}
+	concurrentBatchMachine struct {
+		batchMachine
+		concurrent
+	}
+)
 
 // locked runs f with the cluster's lock, unless the process is dead and so no longer owns the database.
 func (m *machine) locked(f func() error) (err error) {
@@ -124,14 +143,13 @@ func (m *machine) spend(d time.Duration) {
 	time.Sleep(d)
 }
 
-// spendCostOf takes the time that an operation costs.
-func (m *machine) spendCostOf(id int64) {
-	var cost time.Duration
+// spendCostOf takes the time that an operation costs, in addition to some.
+func (m *machine) spendCostOf(id int64, cost time.Duration) {
 	m.e.c.Locked(func() {
 		if id != positionOnlyID && !m.detached {
-			cost = m.e.ledger.operations[id].Cost
-			m.busyUntil = max(m.busyUntil, m.e.c.Now()+cost)
+			cost += m.e.ledger.operations[id].Cost
 		}
+		m.busyUntil = max(m.busyUntil, m.e.c.Now()+cost)
 	})
 	time.Sleep(cost)
 }
@@ -156,16 +174,20 @@ func (m *machine) applyAt(index int64, numbered []byte) ([]byte, error) {
 
 // applyAll executes commands in one call of the workload's machine, and checks the results.
 func (m *machine) applyAll(indexes []int64, numbered [][]byte) (results [][]byte, err error) {
+	defer m.enter(applying)()
+	m.beginTransaction()
 	e, db, indexes := m.e, m.db, slices.Clone(indexes)
 	ids, commands := make([]int64, len(numbered)), make([][]byte, len(numbered))
 	for i := range numbered {
 		ids[i], commands[i] = splitNumber(bytes.Clone(numbered[i]))
 		m.spend(e.applyTime)
-		m.spendCostOf(ids[i])
+		m.spendCostOf(ids[i], 0)
 	}
 	err = m.locked(func() error {
 		var write func(io.Writer) error
 		before := db.position
+		m.keep(numbered)
+		m.checkFirstExecution(ids[0])
 		e.invoke(func() {
 			if before == int64(len(e.ledger.order)) && before%probeEvery == probeEvery-1 {
 				write, _ = db.user.Snapshot() // a node would retry it
@@ -200,6 +222,16 @@ func (m *machine) applyAll(indexes []int64, numbered [][]byte) (results [][]byte
 	return results, err
 }
 
+// checkFirstExecution fails the run if a machine that a failed Open has used gets a command that it already has.
+func (m *machine) checkFirstExecution(id int64) {
+	if !m.isReused || m.detached {
+		return
+	}
+	if position := m.e.ledger.operations[id].position; 0 < position && position <= m.db.position {
+		m.e.c.Failf("repeated", afterFailedOpen+"node %d executes command %d again", m.id, id)
+	}
+}
+
 // checkSnapshot writes a snapshot that was captured before a command. A machine that is restored from it must
 // return the same result.
 func (e *Program) checkSnapshot(write func(io.Writer) error, index int64, command, want []byte) {
@@ -219,8 +251,9 @@ func (e *Program) checkSnapshot(write func(io.Writer) error, index int64, comman
 }
 
 func (m *machine) Query(numbered []byte) (result []byte) {
+	defer m.enter(querying)()
 	id, query := splitNumber(numbered)
-	m.spendCostOf(id)
+	m.spendCostOf(id, m.e.queryTime)
 	result = withNumber(0, nil)
 	m.user(func() error { // the result of a dead process is ignored
 		result = withNumber(m.db.position, nil)
@@ -234,6 +267,7 @@ func (m *machine) Query(numbered []byte) (result []byte) {
 
 // StateDigest covers the position, and the workload's state if that has a digest. A dead process has none.
 func (m *machine) StateDigest() (hash uint64, size int64) {
+	defer m.enter("StateDigest")()
 	size = -1
 	m.user(func() error {
 		size = 0
@@ -256,29 +290,35 @@ func (m *machine) inject(due *bool) error {
 	return errInjected
 }
 
-func (m *machine) Snapshot() (func(io.Writer) error, error) {
-	var write func(io.Writer) error
-	var position int64
-	err := m.user(func() (err error) {
+func (m *machine) Snapshot() (forNode func(io.Writer) error, err error) {
+	defer m.enter("Snapshot")()
+	err = m.locked(func() (err error) {
 		if err := m.inject(&m.failSnapshot); err != nil {
 			return err
 		}
-		position = m.db.position
-		write, err = m.db.user.Snapshot()
+		var write func(io.Writer) error
+		position := m.db.position
+		m.e.invoke(func() { write, err = m.db.user.Snapshot() })
+		if err == nil {
+			forNode = m.openView(func(w io.Writer) error { return m.writeSnapshot(w, position, write) })
+		}
 		return err
 	})
-	return func(w io.Writer) (err error) {
-		m.spend(m.e.copyTime)
-		state := bytes.NewBuffer(withNumber(position, m.e.padding))
-		m.e.c.Locked(func() { // also in a dead process, so that a machine which lives on releases its view
-			m.e.invoke(func() { err = errors.Join(write(state), m.inject(&m.failWrite)) })
-		})
-		_, unwritten := state.WriteTo(w)
-		return errors.Join(err, unwritten)
-	}, err
+	return forNode, err
+}
+
+func (m *machine) writeSnapshot(w io.Writer, position int64, write func(io.Writer) error) (err error) {
+	m.spend(m.e.copyTime)
+	state := bytes.NewBuffer(withNumber(position, m.e.padding))
+	m.e.c.Locked(func() { // also in a dead process, so that a machine which lives on releases its view
+		m.e.invoke(func() { err = errors.Join(write(state), m.inject(&m.failWrite)) })
+	})
+	_, unwritten := state.WriteTo(w)
+	return errors.Join(err, unwritten)
 }
 
 func (m *machine) Restore(r io.Reader) error {
+	defer m.enter("Restore")()
 	numbered, err := io.ReadAll(r)
 	if err != nil {
 		return err
@@ -290,6 +330,9 @@ func (m *machine) Restore(r io.Reader) error {
 	}
 	restore := restoring(position, bytes.Clone(state))
 	m.locked(func() error { // a dead process restores nothing
+		if m.db.disk != nil && position < m.db.position && !m.e.ledger.recovering && !m.detached {
+			m.breaks("takes a DiskMachine back from command %d to %d, instead of resuming", m.db.position, position)
+		}
 		m.db.restoring = true
 		return nil
 	})
@@ -300,43 +343,4 @@ func (m *machine) Restore(r io.Reader) error {
 		m.db.record(restore)
 		return restore(m.db)
 	})
-}
-
-type diskMachine struct{ *machine }
-
-func (m diskMachine) ApplyAt(index int64, command []byte) ([]byte, error) {
-	return m.applyAt(index, command)
-}
-
-func (m diskMachine) Index() (index int64, err error) {
-	err = m.user(func() error {
-		index, err = m.db.disk.Index()
-		return err
-	})
-	return index, err
-}
-
-func (m diskMachine) Result(index int64) (result []byte, err error) {
-	err = m.user(func() error {
-		result, err = m.db.disk.Result(index)
-		result = slices.Clone(result)
-		return err
-	})
-	return result, err
-}
-
-func (m diskMachine) Sync(keep int64) error {
-	m.spend(2 * m.e.c.Hardware.Flush)
-	sync := func(db *database) error { return db.disk.Sync(keep) }
-	return m.user(func() error {
-		m.db.record(sync)
-		m.db.durable = len(m.db.changes)
-		return sync(m.db)
-	})
-}
-
-type batchMachine struct{ diskMachine }
-
-func (m batchMachine) ApplyBatch(indexes []int64, commands [][]byte) ([][]byte, error) {
-	return m.applyAll(indexes, commands)
 }

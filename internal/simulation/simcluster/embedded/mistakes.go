@@ -93,8 +93,8 @@ func (e *Program) expectRefusal(m misuse, cfg replicated.Config) {
 }
 
 func (e *Program) detachedConfig(n *simcluster.Node, p *simhost.Process, db *database) replicated.Config {
-	m := e.newMachine(p, db)
-	m.detached = true
+	m := e.newMachine(n, p, db)
+	m.detached, m.hasLed = true, true
 	cfg := e.config(n, m)
 	cfg.Dial = func(context.Context, string, string) (net.Conn, error) { return nil, net.ErrClosed }
 	return cfg
@@ -123,4 +123,19 @@ func (e *Program) openOldDirectory(r simcluster.Random, n *simcluster.Node, p *s
 		e.c.Failf("lost", "a machine that is ahead of its log has skipped an acknowledged command")
 	}
 	e.c.Counts["checked: refused mistake"]++
+}
+
+// openAgain opens a node beside its running process.
+func (e *Program) openAgain(n *simcluster.Node, p *simhost.Process) error {
+	m := e.newMachine(n, p, e.newDatabase())
+	m.detached, m.trace = true, e.c.TraceFile(n)
+	cfg := e.config(n, m)
+	cfg.Join, cfg.Bootstrap, cfg.Observer = n.Peers, n.Founder && n.Voter, !n.Voter
+	return e.c.CallIn(p, 0, func(context.Context) error {
+		opened, err := replicated.Open(p.Context, cfg)
+		if err == nil {
+			opened.Close()
+		}
+		return err
+	})
 }

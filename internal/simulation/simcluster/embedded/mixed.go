@@ -9,6 +9,7 @@ const seriesUnits = 2 * attemptUnits
 
 // mixCalls makes calls at one node in a situation that tests a promise about their order, results or local reads.
 func (e *Program) mixCalls(r simcluster.Random, n *simcluster.Node) {
+	n = e.c.AvoidTraffic(r, n)
 	c, leader := e.clientAt(n, r), e.c.Node(e.Leader())
 	switch {
 	case leader == nil || leader == n || r.OneIn(5):
@@ -45,7 +46,9 @@ func (c *client) overtakeLateCall(leader *simcluster.Node) {
 	late := series[1+c.random.IntN(len(series)-2)]
 	late.Timeout = c.c.Unit
 	c.at.Computer.DelayPacket(leader.Computer, late.numbered(), delay)
-	c.replicas[c.at].reservedUntil = c.c.Now() + delay // any further batch would make the late call harmless
+	if r := c.open(c.at); r != nil {
+		r.reservedUntil = c.c.Now() + delay // any further batch would make the late call harmless
+	}
 	c.callInOrder(c.at, series)
 }
 

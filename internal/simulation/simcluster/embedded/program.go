@@ -65,10 +65,13 @@ type Program struct {
 	backup   *source // the latest of this era
 	busy     int     // clients that have not finished
 
-	openTimeout time.Duration // 0: none
-	copyTime    time.Duration // the longest Snapshot or Restore
-	applyTime   time.Duration // the longest Apply
-	padding     []byte        // added to each snapshot
+	openTimeout                time.Duration // 0: none
+	copyTime                   time.Duration // the longest Snapshot or Restore
+	applyTime                  time.Duration // the longest Apply
+	queryTime, transactionTime time.Duration
+	// repeatsOpen is set if the application repeats a failed Open, and livesOn if it makes calls around its Close.
+	repeatsOpen, livesOn bool
+	padding              []byte // added to each snapshot
 	// maxFetchBytes and maxSnapshotBytes limit the responses. 0 is the default.
 	maxFetchBytes, maxSnapshotBytes int32
 	traceCalls                      bool
@@ -100,6 +103,8 @@ func (e *Program) Begin(c *simcluster.Cluster) []simcluster.Action {
 	if c.Large {
 		e.drawLarge(r)
 	}
+	e.drawMachine()
+	e.repeatsOpen, e.livesOn = c.Has("Open is repeated", 6), c.Has("calls around Close", 2)
 	c.Logf("a snapshot every %d bytes, with %d of padding, takes up to %v", e.LogBytes, len(e.padding), e.copyTime)
 	e.busy = e.Clients
 	for id := range e.Clients {
@@ -191,12 +196,17 @@ func (e *Program) Promote(n *simcluster.Node) error {
 func (e *Program) Demote(n *simcluster.Node) error {
 	at := simcluster.Pick(e.random, e.c.Nodes...)
 	leave := at == n && e.random.OneIn(2)
+	isHeld := func(n *simcluster.Node) bool { return n.Held }
+	force := e.c.Production && !slices.ContainsFunc(e.c.Nodes, isHeld) && e.random.OneIn(4) // all the others will return
 	if leave {
 		e.c.Stopping(n) // Leave also closes the node
 	}
 	return e.call(at, attemptUnits, func(ctx context.Context, r *replica) error {
-		if leave {
+		switch {
+		case leave:
 			return r.Leave(ctx)
+		case force:
+			return r.ForceRemove(ctx, n.ID)
 		}
 		return r.Remove(ctx, n.ID)
 	})
@@ -215,8 +225,15 @@ func (e *Program) Finish() {
 	})
 	e.c.Settle()
 	e.c.Burst(commitBound, e.openSession)
+	e.checkRate()
 	for _, n := range e.c.Nodes {
 		e.compare(e.replicas[n].machine.db)
+		e.c.Until("end the trouble of a node", func() error {
+			if trouble := e.Trouble(n); trouble != "" && e.c.Production {
+				return fmt.Errorf("node %d reports: %s", n.ID, trouble)
+			}
+			return nil
+		})
 	}
 	e.c.Counts["checked: equal states"] += e.states.compared
 }

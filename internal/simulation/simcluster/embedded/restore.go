@@ -37,6 +37,9 @@ func (e *Program) copyOf(n *simcluster.Node, dir string) *source {
 // backUp takes a backup. It must hold every command that a client had observed before.
 func (e *Program) backUp(_ simcluster.Random, n *simcluster.Node) {
 	dir, seen := fmt.Sprint("/backup", len(e.c.Performed)), e.ledger.seen
+	if r := e.open(n); r != nil {
+		r.machine.wasBackedUp = true
+	}
 	err := e.call(n, 2*attemptUnits, func(ctx context.Context, r *replica) error { return r.Backup(ctx, dir) })
 	e.c.Logf("the backup returns %v", err)
 	if err == nil {
@@ -146,8 +149,8 @@ func (e *Program) restore(n *simcluster.Node, s *source) error {
 	disk := n.Computer.Disk()
 	e.c.Must(errors.Join(fs.RemoveAll(disk, simcluster.DataDir), fs.RemoveAll(disk, sourceDir)))
 	e.c.Must(simhost.Copy(disk, sourceDir, s.files, sourceDir))
-	m := e.newMachine(nil, e.newDatabase(s.changes...))
-	m.db.outages = n.Computer.Outages()
+	m := e.newMachine(n, nil, e.newDatabase(s.changes...))
+	m.db.outages, m.hasLed = n.Computer.Outages(), true
 	err := e.c.Tool(n, func(p *simhost.Process) error {
 		m.process = p
 		cfg := e.config(n, m)

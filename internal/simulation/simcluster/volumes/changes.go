@@ -13,9 +13,9 @@ import (
 func spareDir(a action) string { return "/" + string(a) }
 
 // setVolumesAside keeps the volumes as those of another cluster, and leaves empty directories.
-func (r *run) setVolumesAside() {
+func (r *run) setVolumesAside(a action) {
 	for _, n := range r.Nodes {
-		r.exchange(n, spareDir(otherCluster))
+		r.exchange(n, spareDir(a))
 	}
 }
 
@@ -25,7 +25,7 @@ func (r *run) makeCopies() {
 	for _, c := range r.plan.changes {
 		n, dir := r.Node(c.node), spareDir(c.action)
 		switch c.action {
-		case olderCopy:
+		case olderCopy, hiddenCopy:
 			r.Must(simhost.Copy(n.Computer.Disk(), dir, n.Computer.Disk(), simcluster.DataDir))
 		case otherNode:
 			next := r.Node(c.node%r.plan.voters + 1)
@@ -37,7 +37,7 @@ func (r *run) makeCopies() {
 
 // changeDirectories performs the plan. Then it restarts the processes that have met a change, and replaces the emptied disks.
 func (r *run) changeDirectories() {
-	ranAtReturn := map[int]*simhost.Process{}
+	ranAtReturn := r.ranAtReturn
 	for _, c := range r.plan.changes {
 		r.Go(func() {
 			r.change(c)
@@ -78,12 +78,12 @@ func (r *run) change(c change) {
 	r.Counts["action: "+string(c.action)]++
 	r.changed[n], n.Held = true, !c.restarts
 	n.ExpectDamage()
-	switch c.action {
-	case empty:
+	switch {
+	case c.action == empty:
 		r.empty(n)
 		r.Sleep(c.lasts)
 		return
-	case mountLate:
+	case c.action.beginsWithPowerFailure():
 		r.powerOff(n)
 	}
 	r.exchange(n, spareDir(c.action))

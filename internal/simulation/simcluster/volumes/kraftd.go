@@ -89,6 +89,8 @@ func (k *kraftd) missing(names []string) ([]string, error) {
 
 func (k *kraftd) leader() *simcluster.Node { return k.driver.LoggedLeader() }
 
+func (*kraftd) goroutines() int { return new(controllers.Program).Goroutines() }
+
 func (k *kraftd) allVote() error {
 	since := time.Now()
 	k.Sleep(unit) // for a fetch of each node

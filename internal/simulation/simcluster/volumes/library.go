@@ -66,6 +66,8 @@ func (l *library) allVote() error {
 
 func (l *library) leader() *simcluster.Node { return l.Node(l.driver.Leader()) }
 
+func (l *library) goroutines() int { return l.driver.Goroutines() }
+
 func (l *library) replaceDisk(n *simcluster.Node) {
 	l.installEmptyDisk(n)
 	l.Until("remove the voter with the lost disk", func() error { return l.driver.Demote(n) })

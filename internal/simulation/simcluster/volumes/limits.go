@@ -8,6 +8,7 @@ type limit string
 const (
 	noLimit          limit = ""
 	staleVoter       limit = "an older copy"
+	foreignVoter     limit = "a voter has the log of an earlier cluster"
 	lostMajority     limit = "half of the disks are lost"
 	emptyStaticVoter limit = "a static voter is formatted again"
 	sameDirectoryID  limit = "a script formats with the same directory id"
@@ -29,8 +30,10 @@ func (l limit) excuses(kind string) bool {
 func (p plan) limit() limit {
 	formatsStaticVoter := p.static && (p.format == config.FormatAlways || p.unformatted)
 	switch {
-	case p.has(is(olderCopy)):
+	case p.has(is(olderCopy)) || p.has(is(hiddenCopy)):
 		return staleVoter
+	case p.has(is(leftover)):
+		return foreignVoter
 	case p.isHalf(p.count(is(empty))):
 		return lostMajority
 	case formatsStaticVoter && p.has(change.startsEmpty):

@@ -65,7 +65,15 @@ const (
 	otherCluster action = "exchange-for-other-cluster"
 	otherNode    action = "exchange-for-other-node"
 	olderCopy    action = "exchange-for-older-copy"
+	// These are mountLate for a mount point that is not bare. It has the copy that was left when the data moved to the volume, or
+	// the files of an earlier cluster with the same id.
+	hiddenCopy action = "mount-late-over-old-copy"
+	leftover   action = "start-on-earlier-cluster"
 )
+
+func (a action) beginsWithPowerFailure() bool {
+	return a == mountLate || a == hiddenCopy || a == leftover
+}
 
 // change is an action on one node.
 type change struct {
@@ -107,10 +115,32 @@ func drawPlan(seed uint64, voters int) plan {
 	r, m := simcluster.NewRandom(seed).Fork(), modes[seed%uint64(len(modes))]
 	for {
 		p := m.drawPlan(r, voters)
-		if p.limit() == noLimit || r.OneIn(4) { // a run within a limit checks little
+		if p.limit() == noLimit {
 			return p
 		}
+		if r.OneIn(4) { // a run within a limit checks little
+			return p.withLeftFiles(r)
+		}
 	}
+}
+
+// withLeftFiles turns half of the plans within a limit into ones whose nodes find files under their mount points. A team
+// moves the data of all nodes to volumes, but forgets to wipe only one disk. The ids of embedded clusters never repeat.
+func (p plan) withLeftFiles(r simcluster.Random) plan {
+	if r.OneIn(2) {
+		return p
+	}
+	c := p.changes[0]
+	c.action, c.restarts = leftover, true
+	if !p.library && p.voters > 1 && r.OneIn(2) {
+		p.changes = []change{c}
+		return p
+	}
+	c.action, p.changes = hiddenCopy, nil
+	for c.node = 1; c.node <= p.voters; c.node++ {
+		p.changes = append(p.changes, c)
+	}
+	return p
 }
 
 func (m mode) drawPlan(r simcluster.Random, voters int) plan {

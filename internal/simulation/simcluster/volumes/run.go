@@ -40,6 +40,8 @@ type program interface {
 	allVote() error
 	// leader returns a node that leads, or nil.
 	leader() *simcluster.Node
+	// goroutines is [simcluster.Program.Goroutines].
+	goroutines() int
 	// replaceDisk takes the manual's steps for a lost disk, if the node needs any.
 	replaceDisk(*simcluster.Node)
 }
@@ -54,6 +56,8 @@ type run struct {
 	volumes   []*volume
 	// changed has the nodes whose directory has changed. Only they may exit.
 	changed map[*simcluster.Node]bool
+	// ranAtReturn has the process of each node at the end of its change, by id.
+	ranAtReturn map[int]*simhost.Process
 
 	writes int
 	// acknowledged has the writes of the cluster under test, and ofOther those of the other cluster's volumes.
@@ -62,13 +66,14 @@ type run struct {
 
 // Run performs one run, and takes over the default logger. The result has Record set if its recording can be validated.
 func Run(cfg simcluster.Config) *simcluster.Cluster {
-	r := &run{plan: drawPlan(cfg.Seed, cfg.Voters), changed: map[*simcluster.Node]bool{}}
+	r := &run{plan: drawPlan(cfg.Seed, cfg.Voters), changed: map[*simcluster.Node]bool{}, ranAtReturn: map[int]*simhost.Process{}}
 	limit := r.plan.limit()
 	cfg.Unit = unit
 	c := simcluster.RunScript(cfg, r.serve, r.perform)
 	switch {
 	case limit == noLimit:
 		c.Counts[outsideLimits]++
+	case c.HasKnownEnd:
 	case c.Failure == nil:
 		c.Counts[fmt.Sprintf("excuse: limit (%s), unharmed", limit)]++
 	case len(r.changed) > 0 && limit.excuses(c.Failure.Kind):
@@ -89,12 +94,15 @@ func (r *run) perform(c *simcluster.Cluster) {
 	for range r.plan.voters {
 		r.Add(&simcluster.Node{Voter: true})
 	}
-	if r.plan.has(is(otherCluster)) {
-		r.ofOther = r.create("other-cluster")
-		r.WhileStopped(r.setVolumesAside)
+	const ownID = "own-cluster"
+	for a, id := range map[action]string{otherCluster: "other-cluster", leftover: ownID} { // no plan has both
+		if r.plan.has(is(a)) {
+			r.ofOther = r.create(id)
+			r.WhileStopped(func() { r.setVolumesAside(a) })
+		}
 	}
 	r.Record = r.plan.isSpecified()
-	r.acknowledged = r.create("own-cluster")
+	r.acknowledged = r.create(ownID)
 	r.makeCopies()
 	r.Go(r.keepWriting)
 	r.Sleep(r.Random.UpTo(2 * unit))
@@ -103,6 +111,7 @@ func (r *run) perform(c *simcluster.Cluster) {
 	r.Until("make every node a voter", r.program.allVote)
 	r.commit()
 	r.checkQuorum()
+	r.CheckResourcesAtRest(r.program.goroutines())
 	r.WhileStopped(r.checkVolumes)
 	for _, v := range r.volumes {
 		r.Counts[volumeWrites] += len(v.held.writes)
@@ -193,11 +202,23 @@ func (r *run) checkVolumes() {
 	acknowledged := slices.Concat(r.acknowledged, r.ofOther)
 	for _, v := range r.volumes {
 		now := readContent(v.node.Computer.Disk(), v.dir)
-		if err := now.lostSince(v.held, acknowledged); err != nil {
+		switch err := now.lostSince(v.held, acknowledged); {
+		case r.plan.has(is(leftover)) && now.hasAny(r.ofOther) && now.hasAny(r.acknowledged):
+			r.Failf("mixed", "node %d has appended records to the log of an earlier cluster with the same id", v.node.ID)
+		case err != nil && r.startedOnHiddenCopy(v.node):
+			r.Failf("overwritten", "node %d has overwritten a volume that hid an old copy: %v", v.node.ID, err)
+		case err != nil:
 			r.Failf("lost", "the volume at %s of node %d: %v", v.dir, v.node.ID, err)
 		}
 		v.held = now
 	}
+}
+
+// startedOnHiddenCopy reports whether a node's process has had its volume mounted over the copy on which it started. No
+// limit excuses a write of that process to the volume.
+func (r *run) startedOnHiddenCopy(n *simcluster.Node) bool {
+	hidesCopy := func(c change) bool { return c.node == n.ID && c.action == hiddenCopy }
+	return r.plan.has(hidesCopy) && n.Process == r.ranAtReturn[n.ID]
 }
 
 func (r *run) checkQuorum() {

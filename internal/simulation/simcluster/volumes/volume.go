@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/impl/fs"
@@ -68,6 +69,10 @@ func (c content) addWrites(data []byte) {
 	for _, name := range writePattern.FindAll(data, -1) {
 		c.writes[string(name)] = true
 	}
+}
+
+func (c content) hasAny(writes []string) bool {
+	return slices.ContainsFunc(writes, func(name string) bool { return c.writes[name] })
 }
 
 // lostSince returns an error if the directory has lost a part of its former content.

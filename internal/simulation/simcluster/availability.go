@@ -1,0 +1,196 @@
+package simcluster
+
+import (
+	"math/bits"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/internal/simulation/simhost"
+)
+
+// This file checks the promises of docs/availability.md during the faults of a random run. While a healthy majority is
+// connected, a write must succeed soon after each new fault, and then again and again.
+//
+// The manual promises nothing beside a slow link, disk or machine, since such a leader is not replaced. During an operator's
+// step, the voters may be the old ones or the new ones, so the majority must be one of all of them together.
+
+const (
+	// outageUnits is the manual's promise.
+	outageUnits = 3
+	// looksPerUnit is how often the situation is examined, and a write begun while none has succeeded.
+	looksPerUnit = 8
+)
+
+// step is the operator's step in progress.
+type step struct {
+	node   *Node
+	voters []*Node // at its beginning
+}
+
+// situation is what decides whether the cluster must serve.
+type situation struct {
+	// setbacks counts the exits, resets and transfers of the leadership so far.
+	setbacks int
+	voters   []*Node
+	// majority lists healthy voters that all reach each other. It is nil if nothing is promised.
+	majority []*Node
+	// faults lists the links with a fault. A computer with one has a link to itself.
+	faults     [][2]*Node
+	lacksNames bool
+}
+
+var nameFaults = []simhost.Fault{simhost.NoNames, simhost.FailingNames, simhost.SlowNames}
+
+// Setback notes an event after which the cluster may need an election, although its voters are healthy.
+func (c *Cluster) Setback() { c.setbacks++ }
+
+func (c *Cluster) situation() situation {
+	s := situation{setbacks: c.setbacks, voters: c.VoterNodes()}
+	isSlow := func(n *Node) bool {
+		return n.Computer.IsSlow(c.Unit/2) || n.Computer.Had(c.Unit/2, simhost.FewDescriptors)
+	}
+	if c.program.IsSlow() || slices.ContainsFunc(c.Nodes, isSlow) {
+		return s
+	}
+	if c.step != nil {
+		s.voters = append(s.voters, without(c.step.voters, s.voters)...)
+	}
+	partners := make([]uint, len(s.voters)) // of each healthy voter, as bits
+	for i, n := range s.voters {
+		lacksNames := n.Computer.Had(0, nameFaults...)
+		s.lacksNames = s.lacksNames || lacksNames
+		isImpaired := n.Computer.IsOff() || n.Computer.Blocks() || n.Computer.Had(0, simhost.FailingDisk) || n.damaged
+		isHealthy := c.isSettledVoter(n) && n.isServing() && !isImpaired && (n.hasHadNames || !lacksNames)
+		for j, other := range s.voters {
+			switch {
+			case i == j && isImpaired, i != j && !n.Computer.Reaches(other.Computer):
+				s.faults = append(s.faults, [2]*Node{n, other})
+			case isHealthy:
+				partners[i] |= 1 << j
+			}
+		}
+	}
+	largest := largestMajority(partners)
+	for i, n := range s.voters {
+		if largest>>i&1 == 1 {
+			s.majority = append(s.majority, n)
+		}
+	}
+	return s
+}
+
+// isSettledVoter reports whether a node is a voter that the operator is not changing.
+func (c *Cluster) isSettledVoter(n *Node) bool {
+	isChanging := c.step != nil && (n == c.step.node || !slices.Contains(c.step.voters, n))
+	return n.Voter && !isChanging
+}
+
+// largestMajority returns the largest set in which each voter has all as partners, or 0 if that is no majority.
+func largestMajority(partners []uint) (largest uint) {
+	for set := uint(1); set < 1<<len(partners); set++ {
+		isConnected := true
+		for i, of := range partners {
+			isConnected = isConnected && (set>>i&1 == 0 || set&of == set)
+		}
+		if size := bits.OnesCount(set); isConnected && 2*size > len(partners) && size > bits.OnesCount(largest) {
+			largest = set
+		}
+	}
+	return largest
+}
+
+// without returns the elements of a list that another lacks.
+func without[T comparable](all, some []T) []T {
+	return slices.DeleteFunc(slices.Clone(all), func(x T) bool { return slices.Contains(some, x) })
+}
+
+// isNoWorseThan reports whether the cluster had a majority, and has had no new fault since.
+func (s situation) isNoWorseThan(earlier situation) bool {
+	keepsMajority := earlier.majority != nil && len(without(earlier.majority, s.majority)) == 0
+	return keepsMajority && s.setbacks == earlier.setbacks && len(without(s.faults, earlier.faults)) == 0
+}
+
+// period is a time without a new fault.
+type period struct {
+	situation // the latest
+	began     time.Duration
+	// grewAt is when the majority last gained a voter, and servedAt when a write of this period has last succeeded, or 0.
+	grewAt, servedAt time.Duration
+	// followsExit is set if the period began with the exit of one of three voters, in a cluster without any other fault.
+	followsExit bool
+	// hasLackedNames is set if a name server has failed during the wait.
+	hasLackedNames, isReported bool
+}
+
+// watchOutages checks the outages until stopped is set.
+func (c *Cluster) watchOutages(stopped *bool) {
+	p, acknowledged := new(period), 0
+	for turn := 0; !*stopped; turn++ {
+		s := c.situation()
+		if !s.isNoWorseThan(p.situation) {
+			p = &period{began: c.Now(), followsExit: c.isOnlyAnExit(p, s), hasLackedNames: p.hasLackedNames}
+		}
+		if len(s.majority) > len(p.majority) {
+			p.grewAt = c.Now()
+		}
+		p.situation, p.hasLackedNames = s, p.hasLackedNames || s.lacksNames
+		if p.servedAt > 0 && c.Counts[AcknowledgedWrites] > acknowledged { // the other clients save most of the writes
+			p.servedAt = c.Now()
+		}
+		acknowledged = c.Counts[AcknowledgedWrites]
+		if p.majority != nil && (p.servedAt == 0 || c.Now()-p.servedAt > c.Unit) {
+			c.checkOutage(p)
+			c.tryWrite(p, p.majority[turn%len(p.majority)])
+		} else {
+			p.hasLackedNames = s.lacksNames
+		}
+		c.Sleep(c.Unit / looksPerUnit)
+	}
+}
+
+// isOnlyAnExit reports whether a process has ended, and nothing else has recently disturbed three voters. The others
+// need no timeout to notice that. Five voters may split the vote.
+func (c *Cluster) isOnlyAnExit(before *period, now situation) bool {
+	isWhole := func(s situation) bool { return len(s.voters) == 3 && s.faults == nil && !s.lacksNames }
+	wasServing := len(before.majority) == 3 && before.servedAt > 0 && c.Now()-before.grewAt > c.Unit
+	return wasServing && isWhole(before.situation) && isWhole(now) && now.setbacks == before.setbacks+1 && len(now.majority) == 2
+}
+
+func (c *Cluster) tryWrite(p *period, at *Node) {
+	c.Go(func() {
+		if c.program.Call(at.ID, EmptyWrite, c.Unit/2) != nil {
+			return
+		}
+		if p.servedAt == 0 {
+			c.Counts["checked: outage beside a healthy majority"]++
+		}
+		p.servedAt = c.Now()
+	})
+}
+
+// checkOutage fails the run if the period has been without a write for too long.
+func (c *Cluster) checkOutage(p *period) {
+	// An election and a first commit on new connections take about this long.
+	election := 20*c.Hardware.Flush + time.Duration(10+2*c.Network.HandshakeTrips)*2*c.Hardware.Latency
+	bound, cause := outageUnits*c.Unit+election, ""
+	switch {
+	case c.DelaysGoroutines && p.began < c.Duration:
+		bound += c.Unit
+	case p.followsExit && p.servedAt == 0:
+		bound, cause = c.Unit/3+election, " after the leader's exit"
+		if c.Network.Proxy {
+			cause += " behind a proxy"
+		}
+	}
+	if p.hasLackedNames {
+		cause = " while names fail or are slow"
+	}
+	since := p.began
+	if p.servedAt > 0 {
+		since = p.servedAt + c.Unit // when the first write began
+	}
+	if waited := c.Now() - since; waited > bound && !p.isReported {
+		p.isReported = true
+		c.Reportf("unavailable", "no write for %v%s, although the voters at %v are healthy and connected", waited, cause, Addrs(p.majority))
+	}
+}

@@ -1,0 +1,56 @@
+package embedded
+
+import "slices"
+
+// diskMachine and batchMachine add the methods of the workload's machine, if that has them.
+type diskMachine struct{ *machine }
+
+func (m diskMachine) Apply([]byte) []byte {
+	m.forbidden("Apply")
+	return nil
+}
+
+func (m diskMachine) ApplyAt(index int64, command []byte) ([]byte, error) {
+	return m.applyAt(index, command)
+}
+
+func (m diskMachine) Index() (index int64, err error) {
+	defer m.enter("Index")()
+	err = m.user(func() error {
+		index, err = m.db.disk.Index()
+		return err
+	})
+	return index, err
+}
+
+func (m diskMachine) Result(index int64) (result []byte, err error) {
+	defer m.enter("Result")()
+	err = m.user(func() error {
+		result, err = m.db.disk.Result(index)
+		result = slices.Clone(result)
+		return err
+	})
+	return result, err
+}
+
+func (m diskMachine) Sync(keep int64) error {
+	defer m.enter("Sync")()
+	m.spend(2 * m.e.c.Hardware.Flush)
+	sync := func(db *database) error { return db.disk.Sync(keep) }
+	return m.user(func() error {
+		m.db.record(sync)
+		m.db.durable = len(m.db.changes)
+		return sync(m.db)
+	})
+}
+
+type batchMachine struct{ diskMachine }
+
+func (m batchMachine) ApplyBatch(indexes []int64, commands [][]byte) ([][]byte, error) {
+	return m.applyAll(indexes, commands)
+}
+
+func (m batchMachine) ApplyAt(index int64, command []byte) ([]byte, error) {
+	m.forbidden("ApplyAt")
+	return m.applyAt(index, command)
+}

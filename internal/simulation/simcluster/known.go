@@ -1,0 +1,47 @@
+package simcluster
+
+import (
+	"slices"
+	"strings"
+)
+
+// KnownFault is a fault of the programs that has no fix yet. A run in which it shows is counted, and does not fail.
+type KnownFault struct {
+	Name string
+	// Kind is that of its failures, and Sign a part of their messages that no other cause produces.
+	Kind, Sign string
+	// Program and Seed select a run of tracegen that shows the fault, or else Row is a pattern for rows of the table of
+	// outages that break their limits. Tests fail if those pass, so the fix must remove the entry.
+	Program string
+	Seed    uint64
+	Row     string
+}
+
+// KnownFaults is the one list of expected failures.
+var KnownFaults = []KnownFault{
+	{Name: "leftover-disk-joins", Kind: "mixed", Sign: "of an earlier cluster with the same id", Program: "kraftd", Seed: 6},
+	{Name: "repair-overwrites-volume", Kind: "overwritten", Sign: "that hid an old copy", Program: "volumes", Seed: 33},
+	{Name: "open-repeats-commands", Kind: "repeated", Sign: "after a failed Open", Program: "memory", Seed: 7},
+	{Name: "failed-open-still-runs", Kind: "broken", Sign: "after a failed Open", Program: "disk", Seed: 77},
+	{Name: "calls-outlive-close", Kind: "broken", Sign: "for a caller, although Close has returned", Program: "disk", Seed: 248},
+	{Name: "view-never-released", Kind: "broken", Sign: "has not called the function that Snapshot returned", Program: "memory", Seed: 100},
+	{Name: "session-never-opens", Kind: "starved", Sign: "each has timed out since its start", Program: "disk", Seed: 239},
+	{Name: "no-batches", Kind: "slow", Sign: "commands in each transaction", Program: "disk", Seed: 74},
+	{Name: "second-listener-unnamed", Kind: "rejected", Sign: "names only one of its two listeners", Program: "kraftd", Seed: 3},
+	{Name: "no-election-without-names", Kind: "unavailable", Sign: "while names fail or are slow", Row: "*/*/*/name-server-*"},
+	{Name: "kill-behind-proxy", Kind: "unavailable", Sign: "after the leader's exit behind a proxy", Row: "*/*/*/proxies-*"},
+}
+
+// KnownKey returns the key of [Cluster].Counts for a known fault.
+func KnownKey(name string) string { return "known: " + name }
+
+// isKnown reports whether a failure is that of a known fault, and counts it once in each run.
+func (c *Cluster) isKnown(f *Failure) bool {
+	i := slices.IndexFunc(KnownFaults, func(k KnownFault) bool { return k.Kind == f.Kind && strings.Contains(f.Message, k.Sign) })
+	if i < 0 {
+		return false
+	}
+	c.Counts[KnownKey(KnownFaults[i].Name)] = 1
+	c.Logf("known fault %s: %v", KnownFaults[i].Name, f)
+	return true
+}
