@@ -44,10 +44,23 @@ func bytesOf(t testing.TB, id core.SnapshotID) []byte {
 // crashCase returns a case that runs do on a former leader's driver with the given snapshots. A crash must leave
 // either the before or the after state, and the after state once do has returned nil.
 func crashCase(name string, have []core.SnapshotID, before, after func(t testing.TB) core.DiskState, do func(t testing.TB, d *Driver) error) crashtest.Case[disks] {
+	return crashCaseWith(config(), name, have, before, after, do)
+}
+
+// nodeConfig returns the settings with which a node opens its driver.
+func nodeConfig() Config {
+	cfg := config()
+	cfg.SecondCopy, cfg.Log.DeferRecoveryPoint = true, true
+	return cfg
+}
+
+func crashCaseWith(
+	cfg Config, name string, have []core.SnapshotID, before, after func(testing.TB) core.DiskState, do func(testing.TB, *Driver) error,
+) crashtest.Case[disks] {
 	return crashtest.Case[disks]{
 		Name: name,
 		Before: func(t testing.TB, disk *fs.Double) (disks, error) {
-			d, err := Open(disk, "metadata", config())
+			d, err := Open(disk, "metadata", cfg)
 			require.NoError(t, err)
 			require.NoError(t, d.Apply(nil, Link{}, lead(), &hooks{}))
 			require.NoError(t, d.Flush())
@@ -63,7 +76,7 @@ func crashCase(name string, have []core.SnapshotID, before, after func(t testing
 			return disks{allowed: []core.DiskState{after(t)}, zero: s.zero}, nil
 		},
 		Recover: func(t testing.TB, disk *fs.Double, s disks) (disks, error) {
-			d, err := Open(disk, "metadata", config())
+			d, err := Open(disk, "metadata", cfg)
 			if err != nil {
 				return s, err
 			}
@@ -82,14 +95,14 @@ func crashCase(name string, have []core.SnapshotID, before, after func(t testing
 			return s, fmt.Errorf("found %+v, allowed are %+v", d.Disk(), s.allowed)
 		},
 		Live: func(t testing.TB, disk *fs.Double, s disks) error {
-			d, err := Open(disk, "metadata", config())
+			d, err := Open(disk, "metadata", cfg)
 			require.NoError(t, err)
 			end := s.allowed[0].LogEnd
 			require.NoError(t, d.Apply(nil, Link{}, []core.Op{
 				{Kind: core.OpAppendData, Base: end, End: end + 1, Epoch: 4, Records: [][]byte{{1}}}, happened("Append", int64(end)+1, changed),
 			}, &hooks{}))
 			require.NoError(t, d.Flush())
-			again, err := Open(disk.Crash(fs.KeepNone), "metadata", config())
+			again, err := Open(disk.Crash(fs.KeepNone), "metadata", cfg)
 			require.NoError(t, err)
 			require.Equal(t, end+1, again.Disk().LogEnd)
 			return d.Abandon()
@@ -158,25 +171,28 @@ func crashCases() []crashtest.Case[disks] {
 		s.LogStart, s.Epochs = last.End, nil
 		return s
 	}
+	leading := func(t testing.TB) core.DiskState { return led(t) }
+	voted := func(t testing.TB) core.DiskState {
+		s := led(t)
+		s.Election.Epoch = 5
+		return s
+	}
+	vote := func(t testing.TB, d *Driver) error {
+		return d.Apply(nil, Link{}, []core.Op{election(5), happened("HandleVoteRequest", 3, func(e *event.Event) {
+			e.State.Epoch = 5
+			e.Durable = &event.Durable{Election: true, LogEnd: -1}
+		})}, &hooks{})
+	}
 	return []crashtest.Case[disks]{
 		crashCase("install", []core.SnapshotID{last}, func(t testing.TB) core.DiskState { return led(t, last) }, installed, installReceived),
 		withSavedStart(last, crashCase("install during retention", []core.SnapshotID{last}, trimmed, installed, installReceived)),
 		withSavedStart(last, retention("retention in the background", []core.SnapshotID{first, last}, first, last)),
 		retention("retention", []core.SnapshotID{first, last}, first, last),
 		retention("retention, and with it the zero checkpoint", []core.SnapshotID{{}, last}, last),
-		crashCase("a vote", nil,
-			func(t testing.TB) core.DiskState { return led(t) },
-			func(t testing.TB) core.DiskState {
-				s := led(t)
-				s.Election.Epoch = 5
-				return s
-			},
-			func(t testing.TB, d *Driver) error {
-				return d.Apply(nil, Link{}, []core.Op{election(5), happened("HandleVoteRequest", 3, func(e *event.Event) {
-					e.State.Epoch = 5
-					e.Durable = &event.Durable{Election: true, LogEnd: -1}
-				})}, &hooks{})
-			}),
+		crashCase("a vote", nil, leading, voted, vote),
+		crashCaseWith(nodeConfig(), "a vote of a node", nil, leading, voted, vote),
+		crashCaseWith(nodeConfig(), "install at a node", []core.SnapshotID{last},
+			func(t testing.TB) core.DiskState { return led(t, last) }, installed, installReceived),
 	}
 }
 

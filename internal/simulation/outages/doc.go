@@ -2,7 +2,8 @@
 //
 // A [Scenario] is a cluster with default settings, and a function that gives it a fault. [Scenarios] lists them, and
 // [Scenario.Run] returns the [Measures] of one seed. TestTable compares their medians with the bounds in
-// testdata/table.tsv, from which docs/availability.md is generated.
+// testdata/table.tsv, from which docs/availability.md is generated. testdata/slow.tsv bounds the share of slow runs.
+// The nodes, the faults and the clients are those of package simcluster.
 //
 // # Clients
 //

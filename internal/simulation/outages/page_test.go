@@ -55,6 +55,16 @@ var elections = []caption{
 	{"the same, with election, fetch and request timeouts of 6 s", "*/3/near/slow-disks-leader-killed-long-timeouts"},
 }
 
+var production = []caption{
+	{"`kraftd` has a dynamic quorum", "*/3/near/dynamic-leader-killed"},
+	{"a load balancer has forgotten the idle connections", "*/3/near/forgotten-links-leader-killed"},
+	{"distant voters have been idle for eleven minutes", "*/3/distant/idle-leader-killed"},
+	{"distant voters need four more round trips for TLS and SCRAM", "*/3/distant/long-handshakes-leader-killed"},
+	{"each new connection takes 800 ms", "*/3/near/800ms-dials-leader-killed"},
+	{"the voters are behind proxies", "*/3/near/proxies-leader-killed"},
+	{"the name server is down, or takes 4 s (the run ends 11 s later)", "*/3/near/name-server-*"},
+}
+
 var deadBrokers = []caption{
 	{"stays", "healthy"}, {"is restarted", "restarted"}, {"is killed", "killed"}, {"loses power", "without-power"},
 }
@@ -136,11 +146,12 @@ func (p page) tables() map[string]string {
 		return []string{fmt.Sprint(100-median(LoadFailed), " %"), fmt.Sprint(median(LoadUnknown), " %"), formatTime(median(LoadLatency))}
 	}
 	return map[string]string{
-		"loads":     markdown([]string{"situation", "calls that succeed", "unknown outcomes", "nine in ten return within"}, loads, byOutcome),
-		"nodes":     markdown([]string{"time without a write", "3 near", "5 near", "3 distant", "5 distant"}, faultsOfNodes, byCluster),
-		"links":     markdown(measures, faultsOfLinks, byMeasure),
-		"elections": markdown(measures, elections, byMeasure),
-		"brokers":   markdown([]string{"the leader", "default fetch timeout", "fetch timeout of 20 s"}, deadBrokers, byTimeout),
+		"loads":      markdown([]string{"situation", "calls that succeed", "unknown outcomes", "nine in ten return within"}, loads, byOutcome),
+		"nodes":      markdown([]string{"time without a write", "3 near", "5 near", "3 distant", "5 distant"}, faultsOfNodes, byCluster),
+		"links":      markdown(measures, faultsOfLinks, byMeasure),
+		"elections":  markdown(measures, elections, byMeasure),
+		"production": markdown(measures, production, byMeasure),
+		"brokers":    markdown([]string{"the leader", "default fetch timeout", "fetch timeout of 20 s"}, deadBrokers, byTimeout),
 	}
 }
 

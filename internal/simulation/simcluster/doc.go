@@ -1,7 +1,13 @@
 // Package simcluster runs a cluster of whole programs on simulated computers, under faults and an operator.
 //
 // [Run] draws the hardware and a schedule of [Event]s from a seed. It supervises the nodes of a [Program], performs the
-// schedule, and then requires progress of every node. Package embedded is the program for package replicated.
+// schedule, and then requires progress of every node. [RunScript] performs any other schedule, such as those of packages
+// starts, volumes and outages. Packages controllers and embedded drive kraftd and package replicated for all of them.
+//
+//	faults     faults.go; when a random run has them: actions.go, steps.go, ageing.go, circumstances.go, schedule.go
+//	clients    callers.go, traffic.go, rush.go
+//	checks     of every run: exits.go, warnings.go, resources.go; of random runs: availability.go, latency.go, minority.go
+//	exceptions known.go
 //
 // The programs under test run in parallel, but the code that drives them does not: its goroutines start with
 // [Cluster.Go], and hold one lock except in [Cluster.Sleep] and [Cluster.Call]. So it needs no locks of its own, and
