@@ -33,6 +33,7 @@ type program struct {
 
 	// These fields belong to one start.
 	tracker   *metrics.Tracker
+	roles     *roleLog
 	record    *recorder
 	discovery *discovery
 	member    *membership
@@ -119,7 +120,8 @@ func (p *program) Prepare(ctx context.Context) (cfg node.Config, err error) {
 		}
 	}
 	p.tracker = p.newTracker(core.ReplicaKey{ID: p.node.ID, Directory: p.node.Directory}, p.node.Voters)
-	p.node.Observer = &observer{tracker: p.tracker, log: p.log, zero: p.zeroDeleted(), voter: p.becomesVoter()}
+	p.roles = &roleLog{log: p.log}
+	p.node.Observer = &observer{tracker: p.tracker, roles: p.roles, zero: p.zeroDeleted(), voter: p.becomesVoter()}
 	if p.metrics != "" {
 		p.node.Answered = p.tracker.Answered
 	}
@@ -179,7 +181,8 @@ func (p *program) Started(n *node.Node) {
 	p.tasks.Go(func() { d.join(ctx, time.Now().Add(p.file.Quorum.Registration)) })
 }
 
-// announce prints and logs that the node serves. The log names static voters, which no other line does.
+// announce logs and prints that the node serves. The log names static voters, which no other line does. It comes first,
+// so that a slow reader of the standard output does not delay the roles.
 func (p *program) announce(n *node.Node) {
 	s := n.State()
 	serves := fmt.Sprintf("node %d incarnation %d serves %s", p.node.ID, s.Incarnation, n.Addr())
@@ -189,7 +192,6 @@ func (p *program) announce(n *node.Node) {
 	if p.http.listener != nil {
 		serves += fmt.Sprintf(", metrics %s", p.http.listener.Addr())
 	}
-	fmt.Fprintln(p.stdout, serves)
 	fields := []any{"incarnation", s.Incarnation, "dir", p.node.Dir, "listen", n.Addr().String(), "logEnd", s.LogEnd}
 	if _, dynamic := n.Voters(); !dynamic && len(p.node.Voters) > 0 {
 		var voters []string
@@ -199,6 +201,8 @@ func (p *program) announce(n *node.Node) {
 		fields = append(fields, "voters", strings.Join(voters, ","))
 	}
 	p.log.Info("started", fields...)
+	p.roles.release()
+	fmt.Fprintln(p.stdout, serves)
 }
 
 // Ended ends the tasks and the recording, and logs why the node has stopped.

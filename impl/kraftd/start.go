@@ -185,7 +185,7 @@ func (o *options) advise(err error) error {
 // observer passes states to the metrics, and logs changes of the replica's role.
 type observer struct {
 	tracker *metrics.Tracker
-	log     *slog.Logger
+	roles   *roleLog
 	last    node.State
 	// zero and voter, if not nil, record that the zero checkpoint is gone and that the node has become
 	// a voter.
@@ -199,11 +199,7 @@ type observer struct {
 func (o *observer) Stepped(began, ended time.Time, s node.State) {
 	o.tracker.Stepped(began, ended, s)
 	if s.Role != o.last.Role || s.Epoch != o.last.Epoch || s.Leader != o.last.Leader {
-		leader := any("none")
-		if s.Leader != core.NoReplica {
-			leader = int(s.Leader)
-		}
-		o.log.Info("is "+s.Role.String(), "epoch", int(s.Epoch), "leader", leader, "logEnd", int64(s.LogEnd), "highWatermark", int64(s.HighWatermark))
+		o.roles.add(s)
 	}
 	// The recording must first show the start of the state machine, which happens in another goroutine.
 	if o.zero != nil && s.LogStart != o.zeroChecked && s.Applied > 0 {

@@ -15,7 +15,7 @@ import (
 // The loop may delete the zero checkpoint before the state machine has recorded its start.
 func TestZeroIsRecordedAfterTheMachineStarts(t *testing.T) {
 	checks := 0
-	o := &observer{tracker: metrics.NewTracker(core.ReplicaKey{}, nil), log: slog.New(slog.DiscardHandler), zero: func() { checks++ }}
+	o := &observer{tracker: metrics.NewTracker(core.ReplicaKey{}, nil), roles: &roleLog{log: slog.New(slog.DiscardHandler)}, zero: func() { checks++ }}
 	var s node.State
 	s.LogStart, s.Applied = 10, -1
 	o.Stepped(time.Now(), time.Now(), s)

@@ -28,6 +28,7 @@ type guard struct {
 // openedDir is the directory on which the node's state is based.
 type openedDir struct {
 	lockInPlace func() bool
+	wasLocked   bool // false until the node has locked the directory
 	// id is its identity. former is the one before the node last replaced meta.properties, which may not have succeeded yet.
 	id, former dirIdentity
 }
@@ -58,9 +59,17 @@ func (g *guard) compare(opened *openedDir, found dirIdentity) error {
 	}
 	err := fmt.Errorf("%s now holds %v, but the node has opened %v: a volume may have been mounted late. "+
 		"The node has left it unchanged. Check that the right volume is mounted, and start the node again", g.dir, found, opened.id)
+	if !opened.wasLocked && g.isLockedByOther() { // that process has won the race for the directory, and formatted it
+		err = fmt.Errorf("%s: another process is using it", g.dir)
+	}
 	g.failure.CompareAndSwap(nil, &err)
 	g.stop(err)
 	return err
+}
+
+// isLockedByOther reports whether another process holds the lock at the path. This one may have taken it a moment ago.
+func (g *guard) isLockedByOther() bool {
+	return g.system.InUse(g.dir) && !g.system.TrackLock(g.dir)()
 }
 
 // beginStart notes a directory that is not locked. A start may find it empty long before it locks it, and would not read a
@@ -94,7 +103,7 @@ func (g *guard) lock() (unlock func(), err error) {
 	if err != nil {
 		return nil, err
 	}
-	locked := &openedDir{lockInPlace: g.system.TrackLock(g.dir)}
+	locked := &openedDir{lockInPlace: g.system.TrackLock(g.dir), wasLocked: true}
 	locked.id, err = readIdentity(g.system.FS, g.dir)
 	if err != nil {
 		return nil, err
@@ -113,7 +122,9 @@ func (g *guard) expect(name string) error {
 		return err
 	}
 	if opened := g.opened.Load(); opened != nil {
-		g.opened.Store(&openedDir{lockInPlace: opened.lockInPlace, id: identityOf(metaprops.Decode(content)), former: opened.id})
+		next := *opened
+		next.id, next.former = identityOf(metaprops.Decode(content)), opened.id
+		g.opened.Store(&next)
 	}
 	return nil
 }

@@ -24,6 +24,7 @@ type Host struct {
 	Lock  func(dir string) (unlock func(), err error)
 	InUse func(dir string) bool
 	// TrackLock is called after Lock. Its result reports whether dir still leads to that lock, which a mount can change.
+	// Without such a lock, it reports false.
 	TrackLock func(dir string) (inPlace func() bool)
 	// ReadText reads a configuration file, which may be read-only or a pipe.
 	ReadText func(name string) ([]byte, error)
