@@ -59,6 +59,7 @@ const (
 
 // Builder collects facts while logs are read.
 type Builder struct {
+	order    startOrder
 	facts    []*fact
 	nodes    map[int32]*nodeLog
 	voters   []int32
@@ -146,12 +147,16 @@ type nodeLog struct {
 const repeatGap = 10 * time.Second
 
 func NewBuilder() *Builder {
-	return &Builder{nodes: map[int32]*nodeLog{}, seen: map[uint64]string{}, repeated: map[uint64][]*fact{}, seed: maphash.MakeSeed(), writers: map[string]*writer{},
+	t := &Builder{nodes: map[int32]*nodeLog{}, seen: map[uint64]string{}, repeated: map[uint64][]*fact{}, seed: maphash.MakeSeed(), writers: map[string]*writer{},
 		conditions: map[conditionKey]*condition{}, closed: map[int32][]int64{}}
+	t.order = startOrder{take: t.take, awaitsRole: map[int32]bool{}}
+	return t
 }
 
 // Take processes an entry. An entry without a node id is attributed to the node of the surrounding entries.
-func (t *Builder) Take(l *logline.Entry) {
+func (t *Builder) Take(l *logline.Entry) { t.order.add(l) }
+
+func (t *Builder) take(l *logline.Entry) {
 	if l.File != t.file {
 		t.file = l.File
 		clear(t.writers)

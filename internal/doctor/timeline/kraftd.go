@@ -25,8 +25,8 @@ func (t *Builder) kraftdLine(n *nodeLog, l *logline.Entry) {
 		return int32(id)
 	}
 	has := func(key string) bool { return l.Attributes[key] != "" }
-	switch role := l.Text[strings.LastIndexByte(l.Text, ' ')+1:]; {
-	case has("incarnation") && has("listen"):
+	switch role := kraftdRole(l); {
+	case isKraftdStart(l):
 		t.begin(n, l)
 		n.ready, n.state.ready, n.listens = max(n.ready, l.When), l.Line, []string{l.Attributes["listen"]}
 		t.setVoters(n, l, voterIDs(l.Attributes["voters"])) // of a static quorum
@@ -42,8 +42,8 @@ func (t *Builder) kraftdLine(n *nodeLog, l *logline.Entry) {
 	case has("signal"):
 		n.stopped, f.kind = true, Stopped
 		t.add(l, &f)
-	case has("epoch") && has("leader") && logline.Roles[role] != "":
-		f.kind, f.now = becomes, view{role: logline.Roles[role], epoch: number("epoch"), leader: number("leader"), voted: -1, patience: int64(4 * time.Second)}
+	case role != "":
+		f.kind, f.now = becomes, view{role: role, epoch: number("epoch"), leader: number("leader"), voted: -1, patience: int64(4 * time.Second)}
 		f.stored = n.began && !n.ran
 		if n.role == "Follower" && f.now.role == "Prospective" {
 			t.add(l, &fact{node: l.Node, peer: -1, kind: Unheard})

@@ -12,6 +12,7 @@ import (
 
 // Timeline combines the facts of all nodes.
 func (t *Builder) Timeline() *Timeline {
+	t.order.flush()
 	t.from = max(t.from, t.cutoff)
 	a := &Timeline{
 		From: logline.Moment(t.from), To: logline.Moment(t.to), Voters: t.latestVoters(), Nodes: slices.Sorted(maps.Keys(t.nodes)), Truncated: t.truncated,
