@@ -5,16 +5,15 @@ package interop
 import (
 	"context"
 	"fmt"
-	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/quorate/quorate/impl/node/loopback"
+	"github.com/quorate/quorate/internal/shared/kraftdconfig"
 	"github.com/quorate/quorate/internal/shared/launch"
 	"github.com/stretchr/testify/require"
 )
@@ -71,18 +70,8 @@ func cluster(t *testing.T, n int, settings ...map[string]string) []*member {
 
 // config writes the member's configuration file, which both kraftd and Kafka accept.
 func (m *member) config(t *testing.T) string {
-	all := map[string]string{
-		"node.id": strconv.Itoa(m.id), "process.roles": "controller", "controller.listener.names": "CONTROLLER",
-		"listeners": "CONTROLLER://" + m.addr, "controller.quorum.voters": m.voters, "log.dirs": m.dir,
-	}
-	maps.Copy(all, m.settings)
-	var text string
-	for _, key := range slices.Sorted(maps.Keys(all)) {
-		text += key + "=" + all[key] + "\n"
-	}
-	name := filepath.Join(m.logs, fmt.Sprintf("node%d.properties", m.id))
-	require.NoError(t, os.WriteFile(name, []byte(text), 0o644))
-	return name
+	config := kraftdconfig.Controller(m.id, m.addr, m.dir).With("controller.quorum.voters=" + m.voters).WithMap(m.settings)
+	return config.Write(t, filepath.Join(m.logs, fmt.Sprintf("node%d.properties", m.id)))
 }
 
 func (m *member) formatKraftd(t *testing.T, cluster string) {

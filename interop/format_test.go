@@ -20,6 +20,7 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metadata"
+	"github.com/quorate/quorate/internal/shared/kraftdconfig"
 	"github.com/stretchr/testify/require"
 )
 
@@ -72,14 +73,8 @@ func TestFormat(t *testing.T) {
 			both := map[string]map[string]string{}
 			for _, kind := range []string{"kafka", "kraftd"} {
 				root := t.TempDir()
-				lines := []string{"node.id=1", "process.roles=controller", "controller.listener.names=CONTROLLER", "listeners=CONTROLLER://127.0.0.1:9091",
-					"log.dirs=" + root + "/d0," + root + "/d1"}
-				for _, line := range c.lines {
-					key, _, _ := strings.Cut(line, "=")
-					lines = append(slices.DeleteFunc(lines, func(l string) bool { return strings.HasPrefix(l, key+"=") }), line)
-				}
-				file := filepath.Join(root, "node.properties")
-				require.NoError(t, os.WriteFile(file, []byte(strings.Join(lines, "\n")+"\n"), 0o644))
+				config := kraftdconfig.Controller(1, "127.0.0.1:9091", root+"/d0", root+"/d1").Without("controller.quorum.voters")
+				file := config.With(c.lines...).Write(t, filepath.Join(root, "node.properties"))
 				args := append([]string{"format", "-c", file, "-t", "my cluster"}, c.args...)
 				var out string
 				var err error

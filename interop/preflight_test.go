@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/impl/node/loopback"
+	"github.com/quorate/quorate/internal/shared/kraftdconfig"
 	"github.com/quorate/quorate/internal/shared/launch"
 	"github.com/quorate/quorate/internal/shared/testlevel"
 )
@@ -40,8 +41,8 @@ func TestPreflight(t *testing.T) {
 			}
 			run := func(command string) *exec.Cmd { return exec.Command(kraftd, append([]string{command}, flags...)...) }
 
-			format := []string{"format", "-t", "preflight", "-c", writeFile(t, dir, "format.properties",
-				"node.id=1\nprocess.roles=controller\ncontroller.listener.names=C\nlisteners=C://127.0.0.1:1\ncontroller.quorum.voters=1@127.0.0.1:1\nlog.dirs="+dir+"/data"), "-r", "3.9"}
+			static := kraftdconfig.Controller(1, "127.0.0.1:1", dir+"/data").Write(t, dir+"/format.properties")
+			format := []string{"format", "-t", "preflight", "-c", static, "-r", "3.9"}
 			if !strings.Contains(strings.ToLower(text), "voters") {
 				format = []string{"format", "-t", "preflight", "-c", file, "-standalone", "-r", "3.9"}
 			}

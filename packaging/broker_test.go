@@ -8,6 +8,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/quorate/quorate/internal/shared/kraftdconfig"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -24,9 +25,11 @@ func (r *release) withBroker(operation func()) {
 	const domain = ".q-kraftd.kafka.svc.cluster.local:9093"
 	data := r.TempDir()
 	write(r.T, data, "meta.properties", "version=1\nnode.id=100\ncluster.id="+clusterID+"\n")
-	broker := start(r.T, "java", "-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", os.Getenv("KAFKA_HOME")+"/libs/*", "kafka.Kafka", write(r.T, r.dir, "broker.properties",
-		"node.id=100\nprocess.roles=broker\nlisteners=PLAINTEXT://127.0.0.1:9092\ncontroller.listener.names=CONTROLLER\nlog.dirs="+data+
-			"\nlistener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT\ncontroller.quorum.bootstrap.servers="+podName(0)+domain+","+podName(1)+domain+","+podName(2)+domain))
+	config := kraftdconfig.Controller(100, "", data).Broker("127.0.0.1:9092").
+		BootstrapServers(podName(0)+domain, podName(1)+domain, podName(2)+domain).
+		With("listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT")
+	broker := start(r.T, "java", "-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", os.Getenv("KAFKA_HOME")+"/libs/*", "kafka.Kafka",
+		write(r.T, r.dir, "broker.properties", config.String()))
 	defer broker.Kill()
 	client, err := kgo.NewClient(kgo.SeedBrokers("127.0.0.1:9092"), kgo.DefaultProduceTopic("t"), kgo.ConsumeTopics("t"))
 	require.NoError(r, err)

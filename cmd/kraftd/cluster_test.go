@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/node/loopback"
+	"github.com/quorate/quorate/internal/shared/kraftdconfig"
 	"github.com/quorate/quorate/internal/shared/launch"
 	"github.com/stretchr/testify/require"
 )
@@ -41,18 +42,14 @@ func startWith(t *testing.T, environ []string, args ...string) *process {
 // when it is stopped, and the nodes' files can be dumped.
 func TestThreeNodes(t *testing.T) {
 	dir := t.TempDir()
-	var addrs, voters []string
-	for id := range 3 {
-		addrs = append(addrs, loopback.Addr(t))
-		voters = append(voters, fmt.Sprintf("%d@%s", id+1, addrs[id]))
-	}
+	addrs := []string{loopback.Addr(t), loopback.Addr(t), loopback.Addr(t)}
 	nodes := make([]*process, 3)
 	file := func(i int) string { return filepath.Join(dir, fmt.Sprintf("node%d.properties", i+1)) }
 	for i := range nodes {
-		require.NoError(t, os.WriteFile(file(i), fmt.Appendf(nil, "node.id=%d\nprocess.roles=controller\ncontroller.listener.names=CONTROLLER\n"+
-			"listeners=CONTROLLER://%s\ncontroller.quorum.voters=%s\nlog.dirs=%s/d%[1]d\ncontroller.quorum.append.linger.ms=0\n"+
-			"controller.quorum.fetch.timeout.ms=20000\n", // a busy machine must not change the leader
-			i+1, addrs[i], strings.Join(voters, ","), dir), 0o600))
+		kraftdconfig.Controller(i+1, addrs[i], fmt.Sprint(dir, "/d", i+1)).Voters(addrs...).With(
+			"controller.quorum.append.linger.ms=0",
+			"controller.quorum.fetch.timeout.ms=20000", // a busy machine must not change the leader
+		).Write(t, file(i))
 		code, _, errs := command("format", "-config", file(i), "-cluster-id", "three")
 		require.Equal(t, 0, code, errs)
 		nodes[i] = startProcess(t, "start", "-config", file(i), "-log-format", "json")

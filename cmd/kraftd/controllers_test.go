@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -13,6 +12,7 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/node/loopback"
+	"github.com/quorate/quorate/internal/shared/kraftdconfig"
 	"github.com/stretchr/testify/require"
 )
 
@@ -22,8 +22,7 @@ func TestRemoveController(t *testing.T) {
 	var last *process
 	start := func(i int, how, more string) (file string) {
 		file = filepath.Join(t.TempDir(), "f")
-		require.NoError(t, os.WriteFile(file, fmt.Appendf(nil, "node.id=%d\nprocess.roles=controller\ncontroller.listener.names=C\nlisteners=C://%s\n"+
-			"controller.quorum.bootstrap.servers=%s\ncontroller.quorum.fetch.timeout.ms=60000\nlog.dirs=%s\n%s", i+1, addrs[i], addrs[0], dirs[i], more), 0o600))
+		kraftdconfig.Controller(i+1, addrs[i], dirs[i]).BootstrapServers(addrs[0]).With("controller.quorum.fetch.timeout.ms=60000", more).Write(t, file)
 		code, _, errs := command("format", "-config", file, "-cluster-id", "x", how)
 		require.Zero(t, code, errs)
 		last = startProcess(t, "start", "-config", file)
@@ -79,9 +78,12 @@ func TestRemoveController(t *testing.T) {
 func TestAddCombinedController(t *testing.T) {
 	file, dir := filepath.Join(t.TempDir(), "f"), t.TempDir()
 	configure := func(names string) {
-		require.NoError(t, os.WriteFile(file, fmt.Appendf(nil, "node.id=4\nprocess.roles=broker,controller\ncontroller.listener.names=%s\n"+
-			"listeners=PLAINTEXT://127.0.0.1:9092,B://127.0.0.1:9094,A://127.0.0.1:9093\nadvertised.listeners=PLAINTEXT://h:9092,B://[::1]:9094\n"+
-			"controller.quorum.bootstrap.servers=127.0.0.1:9093\nlog.dirs=%s\n", names, dir), 0o600))
+		kraftdconfig.Controller(4, "", dir).BootstrapServers("127.0.0.1:9093").With(
+			"process.roles=broker,controller",
+			"controller.listener.names="+names,
+			"listeners=PLAINTEXT://127.0.0.1:9092,B://127.0.0.1:9094,A://127.0.0.1:9093",
+			"advertised.listeners=PLAINTEXT://h:9092,B://[::1]:9094",
+		).Write(t, file)
 	}
 	configure("A,B")
 	code, _, errs := command("format", "-config", file, "-cluster-id", "x", "-no-initial-controllers")

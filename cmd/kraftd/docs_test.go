@@ -14,6 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/quorate/quorate/internal/shared/kraftdconfig"
 	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
@@ -42,7 +43,8 @@ func TestManualCommands(t *testing.T) {
 		t.Run(page, func(t *testing.T) {
 			script := firstScript(t, page)
 			if page == "check-a-run.md" {
-				script = fmt.Sprintf(oneNode, firstScript(t, "formatting.md"), script)
+				settings := kraftdconfig.Controller(1, "127.0.0.1:9091", "data").With("quorate.metrics.listener=127.0.0.1:9191", "quorate.trace.dir=traces")
+				script = fmt.Sprintf(oneNode, settings, firstScript(t, "formatting.md"), script)
 			}
 			script = strings.TrimPrefix(script, "make build\ngo build -o bin/ ./examples/configs\nPATH=$PWD/bin:$PATH\n")
 			ports := freePorts(t, 2)
@@ -66,15 +68,7 @@ func TestManualCommands(t *testing.T) {
 // oneNode is what pages take for granted that format a node, and that use a running one.
 const oneNode = `cd "$(mktemp -d)"
 cat > node1.properties <<END
-node.id=1
-process.roles=controller
-controller.listener.names=CONTROLLER
-listeners=CONTROLLER://127.0.0.1:9091
-controller.quorum.voters=1@127.0.0.1:9091
-log.dirs=data
-quorate.metrics.listener=127.0.0.1:9191
-quorate.trace.dir=traces
-END
+%sEND
 %s
 kraftd start -config node1.properties 2> node1.log &
 until curl -sf 127.0.0.1:9191/readyz; do kill -0 $! || exit; sleep .05; done

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"fmt"
 	"os"
 	"regexp"
 	"strings"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/impl/wire"
 	"github.com/quorate/quorate/internal/shared/client"
+	"github.com/quorate/quorate/internal/shared/kraftdconfig"
 )
 
 func (c *containers) awaitLog(id int, pattern string) {
@@ -83,8 +83,8 @@ func TestPreflightHidesSecrets(t *testing.T) {
 	c.stop(1)
 	require.NotContains(t, c.nodes[1].Output(), marker)
 
-	file := fmt.Sprintf("node.id=1\nprocess.roles=controller\ncontroller.listener.names=C\nlisteners=C://%s\ncontroller.quorum.voters=1@%[1]s\n"+
-		"log.dirs=%s\nsasl.enabled.mechanisms=PLAIN\nsasl.mechanism.controller.protocol=PLAIN\n", c.addrs[0], c.volume(1))
+	file := kraftdconfig.Controller(1, c.addrs[0], c.volume(1)).Listener("C", c.addrs[0]).
+		With("sasl.enabled.mechanisms=PLAIN", "sasl.mechanism.controller.protocol=PLAIN").String()
 	values := []string{marker, `Module required password="` + marker, marker + " " + marker + "=" + marker + ";", `\u` + marker, "a\n" + marker + "/+"}
 	for _, protocol := range []string{"PLAINTEXT", "SASL_SSL"} {
 		for _, value := range values {

@@ -2,7 +2,6 @@ package main
 
 import (
 	"bytes"
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -11,6 +10,7 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/lock"
 	"github.com/quorate/quorate/impl/metaprops"
+	"github.com/quorate/quorate/internal/shared/kraftdconfig"
 	"github.com/stretchr/testify/require"
 )
 
@@ -25,11 +25,8 @@ func command(args ...string) (code int, stdout, stderr string) {
 func configuration(t *testing.T, more string) (file, dir string) {
 	t.Helper()
 	dir = t.TempDir()
-	file = filepath.Join(dir, "node.properties")
-	text := fmt.Sprintf("node.id=1\nprocess.roles=controller\ncontroller.listener.names=CONTROLLER\nlisteners=CONTROLLER://127.0.0.1:0\n"+
-		"controller.quorum.voters=1@127.0.0.1:9091\nlog.dirs=%s/a,%[1]s/b\nmetadata.log.dir=%[1]s/m/n\n%s", dir, more)
-	require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
-	return file, dir
+	settings := kraftdconfig.Controller(1, "127.0.0.1:0", dir+"/a", dir+"/b").Voters("127.0.0.1:9091").With("metadata.log.dir="+dir+"/m/n", more)
+	return settings.Write(t, filepath.Join(dir, "node.properties")), dir
 }
 
 func TestFormat(t *testing.T) {

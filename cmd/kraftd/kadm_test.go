@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
-	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/anishathalye/porcupine"
 	"github.com/quorate/quorate/impl/node/loopback"
+	"github.com/quorate/quorate/internal/shared/kraftdconfig"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -36,16 +36,13 @@ type voters struct {
 // one leader. Their fetch timeout never expires, so a busy machine does not change the leader.
 func startVoters(t *testing.T, more string) *voters {
 	v := &voters{t: t, dir: t.TempDir(), nodes: make([]*process, 3)}
-	var names []string
-	for id := range v.nodes {
+	for range v.nodes {
 		v.addrs = append(v.addrs, loopback.Addr(t))
-		names = append(names, fmt.Sprintf("%d@%s", id+1, v.addrs[id]))
 	}
 	for i := range v.nodes {
-		require.NoError(t, os.WriteFile(v.file(i), fmt.Appendf(nil, "node.id=%d\nprocess.roles=controller\ncontroller.listener.names=CONTROLLER\n"+
-			"listeners=CONTROLLER://%s\ncontroller.quorum.voters=%s\nlog.dirs=%s/d%[1]d\ncontroller.quorum.append.linger.ms=0\n"+
-			"controller.quorum.election.timeout.ms=300\ncontroller.quorum.fetch.timeout.ms=20000\n%[5]s",
-			i+1, v.addrs[i], strings.Join(names, ","), v.dir, more), 0o600))
+		kraftdconfig.Controller(i+1, v.addrs[i], fmt.Sprint(v.dir, "/d", i+1)).Voters(v.addrs...).With(
+			"controller.quorum.append.linger.ms=0", "controller.quorum.election.timeout.ms=300", "controller.quorum.fetch.timeout.ms=20000", more,
+		).Write(t, v.file(i))
 		code, _, errs := command("format", "-config", v.file(i), "-cluster-id", "three")
 		require.Equal(t, 0, code, errs)
 		v.start(i)

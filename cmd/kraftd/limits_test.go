@@ -19,6 +19,7 @@ import (
 
 	"github.com/quorate/quorate/impl/node/loopback"
 	"github.com/quorate/quorate/internal/shared/client"
+	"github.com/quorate/quorate/internal/shared/kraftdconfig"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -38,9 +39,7 @@ func used(t *testing.T, p *process) {
 // reads the responses.
 func TestLargeRequests(t *testing.T) {
 	addr, dir := loopback.Addr(t), t.TempDir()
-	file := filepath.Join(dir, "f")
-	require.NoError(t, os.WriteFile(file, fmt.Appendf(nil, "node.id=1\nprocess.roles=controller\ncontroller.listener.names=C\nlisteners=C://%s\n"+
-		"controller.quorum.voters=1@%[1]s\nlog.dirs=%s\n", addr, dir), 0o600))
+	file := kraftdconfig.Controller(1, addr, dir).Write(t, filepath.Join(dir, "f"))
 	code, _, errs := command("format", "-config", file, "-cluster-id", "x")
 	require.Zero(t, code, errs)
 	p := startProcess(t, "start", "-config", file)

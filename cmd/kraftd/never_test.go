@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/node/loopback"
+	"github.com/quorate/quorate/internal/shared/kraftdconfig"
 	"github.com/stretchr/testify/require"
 )
 
@@ -135,30 +136,20 @@ func TestOperatorMistakes(t *testing.T) {
 type owner struct {
 	*testing.T
 	dir, file string
-	keys      []string
-	values    map[string]string
+	settings  kraftdconfig.Config
 }
 
 func newOwner(t *testing.T, id int, voters, listen string) *owner {
-	o := &owner{T: t, dir: t.TempDir(), values: map[string]string{}}
+	o := &owner{T: t, dir: t.TempDir()}
 	o.file = filepath.Join(o.dir, "node.properties")
-	for _, kv := range [][2]string{{"node.id", strconv.Itoa(id)}, {"process.roles", "controller"}, {"controller.listener.names", "CONTROLLER"},
-		{"listeners", "CONTROLLER://" + listen}, {"controller.quorum.voters", voters}, {"log.dirs", o.dir + "/data"}} {
-		o.set(kv[0], kv[1])
-	}
+	o.settings = kraftdconfig.Controller(id, listen, o.dir+"/data")
+	o.set("controller.quorum.voters", voters)
 	return o
 }
 
 func (o *owner) set(key, value string) {
-	if _, ok := o.values[key]; !ok {
-		o.keys = append(o.keys, key)
-	}
-	o.values[key] = value
-	text := ""
-	for _, key := range o.keys {
-		text += key + "=" + o.values[key] + "\n"
-	}
-	require.NoError(o, os.WriteFile(o.file, []byte(text), 0o600))
+	o.settings = o.settings.With(key + "=" + value)
+	o.settings.Write(o, o.file)
 }
 
 // log returns the path of a file in the metadata log's directory.

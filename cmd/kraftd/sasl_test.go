@@ -26,6 +26,7 @@ import (
 	"github.com/quorate/quorate/impl/sasl"
 	"github.com/quorate/quorate/impl/wire"
 	"github.com/quorate/quorate/internal/shared/client"
+	"github.com/quorate/quorate/internal/shared/kraftdconfig"
 )
 
 // stores writes PKCS12 files for CN=name at 127.0.0.1, and returns their settings.
@@ -57,13 +58,11 @@ func TestSecuredListeners(t *testing.T) {
 	quorum, second, metrics := []string{loopback.Addr(t), loopback.Addr(t)}, []string{loopback.Addr(t), loopback.Addr(t)}, loopback.Addr(t)
 	var files []string
 	for i := range quorum {
-		file := tempFile(t, stores(t, ca, "node")+fmt.Sprintf(`node.id=%d
-process.roles=controller
-controller.listener.names=C,TOOLS
-listeners=TOOLS://%s,C://%s
-listener.security.protocol.map=C:SASL_SSL,TOOLS:SSL
-controller.quorum.voters=1@%s,2@%s
-log.dirs=%s
+		settings := kraftdconfig.Controller(i+1, quorum[i], t.TempDir()).Voters(quorum...).With(
+			stores(t, ca, "node"),
+			"controller.listener.names=C,TOOLS",
+			"listeners=TOOLS://"+second[i]+",C://"+quorum[i],
+			`listener.security.protocol.map=C:SASL_SSL,TOOLS:SSL
 ssl.client.auth=required
 ssl.cipher.suites=TLS_AES_256_GCM_SHA384
 listener.name.c.ssl.client.auth=required
@@ -72,8 +71,8 @@ sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256,SCRAM-SHA-512
 sasl.mechanism.controller.protocol=PLAIN
 listener.name.c.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required \
   username="node" password="secret" user_node="secret" user_guest="secret";
-super.users=User:node;User:admin
-`, i+1, second[i], quorum[i], quorum[0], quorum[1], t.TempDir()))
+super.users=User:node;User:admin`)
+		file := tempFile(t, settings.String())
 		code, _, errs := command("format", "-c", file, "-t", "secured", "-S", "SCRAM-SHA-256=[name=admin,password=secret]", "-S", "SCRAM-SHA-512=[name=admin,password=other]")
 		require.Zero(t, code, errs)
 		startProcess(t, "start", "-config", file, "-metrics", []string{metrics, "127.0.0.1:0"}[i])

@@ -20,6 +20,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/quorate/quorate/impl/metadata"
+	"github.com/quorate/quorate/internal/shared/kraftdconfig"
 )
 
 // Secrets appear only in the log and its checkpoints. Responses, log lines, metrics, traces and command output must
@@ -27,10 +28,10 @@ import (
 func TestSecretsAreNotPrinted(t *testing.T) {
 	const secret, open = "hunter2", "12345"
 	addr, dir := loopback.Addr(t), t.TempDir()
-	file := filepath.Join(dir, "node.properties")
-	require.NoError(t, os.WriteFile(file, fmt.Appendf(nil, "node.id=1\nprocess.roles=controller\ncontroller.listener.names=CONTROLLER\nlisteners=CONTROLLER://%s\n"+
-		"controller.quorum.voters=1@%[1]s\nlog.dirs=%s/d\ncontroller.quorum.election.timeout.ms=10\nmetadata.log.max.record.bytes.between.snapshots=1\n"+
-		"quorate.trace.file=%[2]s/trace.ndjson\nquorate.metrics.listener=127.0.0.1:0\nsasl.jaas.config=%s\n%[3]s=\n", addr, dir, secret), 0o600))
+	file := kraftdconfig.Controller(1, addr, dir+"/d").With(
+		"controller.quorum.election.timeout.ms=10", "metadata.log.max.record.bytes.between.snapshots=1",
+		"quorate.trace.file="+dir+"/trace.ndjson", "quorate.metrics.listener=127.0.0.1:0", "sasl.jaas.config="+secret, secret+"=",
+	).Write(t, filepath.Join(dir, "node.properties"))
 
 	said := map[string]string{} // by place
 	code, out, errs := command("format", "-config", file, "-cluster-id", "c", "-add-scram", "SCRAM-SHA-256=[name=alice,password="+secret+",salt="+`"aHVudGVyMg=="`+"]")

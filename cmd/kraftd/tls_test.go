@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/impl/node/loopback"
 	"github.com/quorate/quorate/impl/node/tlstest"
+	"github.com/quorate/quorate/internal/shared/kraftdconfig"
 	"github.com/stretchr/testify/require"
 )
 
@@ -38,10 +39,12 @@ func TestQuorumTLS(t *testing.T) {
 			"ssl.truststore.type=PEM\nssl.truststore.certificates=%s\n", inline(key), inline(chain), inline(a.PEM)))
 	}
 	stores(first)
-	file := write("node.properties", fmt.Sprintf("node.id=1\nprocess.roles=controller\ncontroller.listener.names=CONTROLLER\n"+
-		"listeners=CONTROLLER://%s\nlistener.security.protocol.map=CONTROLLER:SSL\ncontroller.quorum.voters=1@%[1]s\nlog.dirs=%s/data\n"+
-		"ssl.keystore.type=PEM\nssl.keystore.location=%[2]s/node.pem\nssl.truststore.type=PEM\nssl.truststore.location=%[2]s/ca.pem\n"+
-		"ssl.client.auth=required\nsuper.users=User:CN=node,O=Quorate;User:CN=admin,O=Quorate\n", addr, dir))
+	file := kraftdconfig.Controller(1, addr, dir+"/data").With(
+		"listener.security.protocol.map=CONTROLLER:SSL",
+		"ssl.keystore.type=PEM", "ssl.keystore.location="+dir+"/node.pem",
+		"ssl.truststore.type=PEM", "ssl.truststore.location="+dir+"/ca.pem",
+		"ssl.client.auth=required", "super.users=User:CN=node,O=Quorate;User:CN=admin,O=Quorate",
+	).Write(t, filepath.Join(dir, "node.properties"))
 	code, _, errs := command("format", "-config", file, "-cluster-id", "secret")
 	require.Equal(t, 0, code, errs)
 	p := startProcess(t, "start", "-config", file)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/impl/config"
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/internal/shared/kraftdconfig"
 )
 
 // Whatever happens to the files, a node either applies a saved ban or refuses to start. Only the loss of both lifts it.
@@ -25,10 +26,8 @@ func TestAccessFiles(t *testing.T) {
 	for first, harmFirst := range faults {
 		for second, harmSecond := range faults {
 			for _, repair := range []bool{true, false} {
-				c, err := config.LoadOn(nil, "", nil, []string{
-					"node.id=1", "process.roles=controller", "controller.listener.names=CONTROLLER", "listeners=CONTROLLER://127.0.0.1:9093",
-					"controller.quorum.voters=1@127.0.0.1:9093", "log.dirs=" + t.TempDir(), fmt.Sprint("quorate.repair.enable=", repair),
-				})
+				settings := kraftdconfig.Controller(1, "127.0.0.1:9093", t.TempDir()).With(fmt.Sprint("quorate.repair.enable=", repair))
+				c, err := config.LoadOn(nil, "", nil, settings)
 				require.NoError(t, err)
 				_, err = saveAccess(fs.OS{}, c.MetadataLogDir, ban)
 				require.NoError(t, err)

@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/internal/shared/cmdline"
 	"github.com/quorate/quorate/internal/shared/host"
+	"github.com/quorate/quorate/internal/shared/kraftdconfig"
 	"github.com/quorate/quorate/internal/simulation/simhost"
 )
 
@@ -35,18 +36,12 @@ func (f noSpaceForProperties) Create(name string) (fs.File, error) {
 	return f.FS.Create(name)
 }
 
+var unformattedVoter = kraftdconfig.Controller(1, "a.test:9093", "/data", "/more").
+	With("quorate.unformatted.voters=true", "unstable.feature.versions.enable=true")
+
 func TestLearningTheClusterIDOutlastsAShortage(t *testing.T) {
-	const settings = `node.id=1
-process.roles=controller
-controller.listener.names=CONTROLLER
-listeners=CONTROLLER://a.test:9093
-controller.quorum.voters=1@a.test:9093
-log.dirs=/data,/more
-quorate.unformatted.voters=true
-unstable.feature.versions.enable=true`
 	simulate(t, func(t *testing.T) {
-		c := simhost.NewWorld(1, simhost.Hardware{Window: 1 << 20}).NewComputer("a.test")
-		require.NoError(t, fs.WriteFile(c.Disk(), "/settings", []byte(settings)))
+		c := computerWith(t, unformattedVoter)
 		p := c.Start()
 		defer p.Kill()
 		time.AfterFunc(15*time.Second, p.Kill)
@@ -65,17 +60,8 @@ unstable.feature.versions.enable=true`
 }
 
 func TestRepairBeforeTheClusterIDIsStored(t *testing.T) {
-	const settings = `node.id=1
-process.roles=controller
-controller.listener.names=CONTROLLER
-listeners=CONTROLLER://a.test:9093
-controller.quorum.voters=1@a.test:9093
-log.dirs=/data,/more
-quorate.unformatted.voters=true
-unstable.feature.versions.enable=true`
 	simulate(t, func(t *testing.T) {
-		c := simhost.NewWorld(1, simhost.Hardware{Window: 1 << 20}).NewComputer("a.test")
-		require.NoError(t, fs.WriteFile(c.Disk(), "/settings", []byte(settings)))
+		c := computerWith(t, unformattedVoter)
 		run := func(wrap func(*simhost.Process) fs.FS) string {
 			p := c.Start()
 			time.AfterFunc(15*time.Second, p.Kill)
@@ -110,13 +96,7 @@ func (f slowProperties) Rename(from, to string) error {
 }
 
 func TestLeaderChangesWhileTheClusterIDIsWritten(t *testing.T) {
-	const settings = `node.id=%d
-process.roles=controller
-controller.listener.names=CONTROLLER
-listeners=CONTROLLER://n%[1]d.test:9093
-%s
-log.dirs=/data
-unstable.feature.versions.enable=true`
+	addrs := []string{"n1.test:9093", "n2.test:9093", "n3.test:9093"}
 	simulate(t, func(t *testing.T) {
 		world := simhost.NewWorld(1, simhost.Hardware{Latency: time.Millisecond, Window: 1 << 20})
 		var voters []*simhost.Computer
@@ -128,12 +108,14 @@ unstable.feature.versions.enable=true`
 		})
 		var log strings.Builder // of node 4, which is an observer
 		for id := 1; id <= 4; id++ {
-			quorum := "controller.quorum.voters=1@n1.test:9093,2@n2.test:9093,3@n3.test:9093\nquorate.unformatted.voters=true"
-			if id == 4 {
-				quorum = "controller.quorum.bootstrap.servers=n1.test:9093,n2.test:9093,n3.test:9093"
+			settings := kraftdconfig.Controller(id, fmt.Sprintf("n%d.test:9093", id), "/data").With("unstable.feature.versions.enable=true")
+			if id < 4 {
+				settings = settings.Voters(addrs...).With("quorate.unformatted.voters=true")
+			} else {
+				settings = settings.BootstrapServers(addrs...)
 			}
 			c := world.NewComputer(fmt.Sprintf("n%d.test", id))
-			require.NoError(t, fs.WriteFile(c.Disk(), "/settings", fmt.Appendf(nil, settings, id, quorum)))
+			require.NoError(t, fs.WriteFile(c.Disk(), "/settings", []byte(settings.String())))
 			p := c.Start()
 			time.AfterFunc(45*time.Second, p.Kill)
 			h, cmd := *p.Host, StartCommand()

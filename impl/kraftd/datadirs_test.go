@@ -9,18 +9,13 @@ import (
 
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/metaprops"
+	"github.com/quorate/quorate/internal/shared/kraftdconfig"
 	"github.com/quorate/quorate/internal/simulation/simhost"
 )
 
 // A running node restores the files of its other directories, and reports a directory that is gone.
 func TestDataDirectoriesAreKept(t *testing.T) {
-	const settings = `node.id=1
-process.roles=controller
-controller.listener.names=CONTROLLER
-listeners=CONTROLLER://a.test:9093
-controller.quorum.voters=1@a.test:9093
-log.dirs=/data,/emptied,/zeroed,/gone
-quorate.format=always`
+	settings := kraftdconfig.Controller(1, "a.test:9093", "/data", "/emptied", "/zeroed", "/gone").With("quorate.format=always").String()
 	simulate(t, func(t *testing.T) {
 		c := simhost.NewWorld(1, simhost.Hardware{Window: 1 << 20}).NewComputer("a.test")
 		_, stop := startOn(t, c, settings)

@@ -22,6 +22,7 @@ import (
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/snapshot"
+	"github.com/quorate/quorate/internal/shared/kraftdconfig"
 	"github.com/stretchr/testify/require"
 )
 
@@ -30,11 +31,9 @@ import (
 func setup(t *testing.T, more string) (file, dir string) {
 	t.Helper()
 	dir = t.TempDir()
-	file = filepath.Join(dir, "node.properties")
-	text := fmt.Sprintf("node.id=1\nprocess.roles=controller\ncontroller.listener.names=C\nlisteners=C://127.0.0.1:0\n"+
-		"controller.quorum.voters=1@127.0.0.1:9\ncontroller.quorum.election.timeout.ms=10\n"+
-		"log.dirs=%s/a,%[1]s/b\nmetadata.log.dir=%[1]s/m\n%s", dir, more)
-	require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
+	file = kraftdconfig.Controller(1, "127.0.0.1:9", dir+"/a", dir+"/b").Listener("C", "127.0.0.1:0").
+		With("controller.quorum.election.timeout.ms=10", "metadata.log.dir="+dir+"/m", more).
+		Write(t, filepath.Join(dir, "node.properties"))
 	for i, d := range []string{"m", "a", "b"} {
 		require.NoError(t, os.Mkdir(filepath.Join(dir, d), 0o755))
 		p := metaprops.Properties{Version: 1, ClusterID: "c", NodeID: 1, Directory: metaprops.NewDirectoryID()}

@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/internal/shared/cmdline"
 	"github.com/quorate/quorate/internal/shared/host"
+	"github.com/quorate/quorate/internal/shared/kraftdconfig"
 	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/internal/simulation/simhost"
 )
@@ -22,13 +23,7 @@ import (
 // A node that creates a quorum becomes its leader, wherever a crash has interrupted its first start.
 func TestFirstStartInterrupted(t *testing.T) {
 	testlevel.Require(t, testlevel.Merge)
-	const settings = `node.id=1
-process.roles=controller
-controller.listener.names=CONTROLLER
-listeners=CONTROLLER://a.test:9093
-controller.quorum.bootstrap.servers=a.test:9093
-log.dirs=/data,/more
-quorate.format=bootstrap`
+	settings := kraftdconfig.Controller(1, "a.test:9093", "/data", "/more").BootstrapServers("a.test:9093").With("quorate.format=bootstrap").String()
 	// start returns the log of a process that runs for some seconds.
 	start := func(c *simhost.Computer, crash simhost.Crash) string {
 		p := c.Start("CLUSTER_ID=" + imageClusterID)

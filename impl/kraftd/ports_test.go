@@ -2,7 +2,6 @@ package kraftd
 
 import (
 	"encoding/json"
-	"fmt"
 	"net"
 	"net/http"
 	"os"
@@ -16,6 +15,7 @@ import (
 	"github.com/quorate/quorate/impl/node/loopback"
 	"github.com/quorate/quorate/impl/node/tlstest"
 	"github.com/quorate/quorate/impl/ssl"
+	"github.com/quorate/quorate/internal/shared/kraftdconfig"
 	"github.com/quorate/quorate/internal/shared/launch"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -40,11 +40,13 @@ func TestEveryPortIsAuthorized(t *testing.T) {
 	for name, text := range map[string]string{
 		"node.pem": key + chain, "ca.pem": a.PEM,
 		"data/meta.properties": "version=1\nnode.id=1\ncluster.id=ports\n",
-		"node.properties": fmt.Sprintf("node.id=1\nprocess.roles=controller\ncontroller.listener.names=C\nlisteners=C://%s\n"+
-			"listener.security.protocol.map=C:SSL\ncontroller.quorum.voters=1@%[1]s\nlog.dirs=%s/data\n"+
-			"ssl.keystore.type=PEM\nssl.keystore.location=%[2]s/node.pem\nssl.truststore.type=PEM\nssl.truststore.location=%[2]s/ca.pem\n"+
-			"ssl.client.auth=requested\nsuper.users=User:CN=node,O=Quorate\n"+
-			"quorate.metrics.listener=%s\nquorate.client.listener=%s\n", controller, dir, metrics, client),
+		"node.properties": kraftdconfig.Controller(1, controller, dir+"/data").With(
+			"listener.security.protocol.map=CONTROLLER:SSL",
+			"ssl.keystore.type=PEM", "ssl.keystore.location="+dir+"/node.pem",
+			"ssl.truststore.type=PEM", "ssl.truststore.location="+dir+"/ca.pem",
+			"ssl.client.auth=requested", "super.users=User:CN=node,O=Quorate",
+			"quorate.metrics.listener="+metrics, "quorate.client.listener="+client,
+		).String(),
 	} {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
 	}

@@ -60,7 +60,7 @@ func (q *joiningQuorum) start(id int32, settings string) {
 	if id == 1 {
 		format = "bootstrap"
 	}
-	_, q.stop[id] = startOn(q.t, q.computers[id], fmt.Sprintf(joinOnce, id, joiningHost(id), format)+settings)
+	_, q.stop[id] = startOn(q.t, q.computers[id], joinOnce(int(id), joiningHost(id), format)+settings)
 }
 
 // ask sends a request to node 1.

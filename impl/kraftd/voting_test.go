@@ -2,7 +2,6 @@ package kraftd
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"runtime"
 	"strings"
@@ -17,19 +16,15 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/internal/shared/cmdline"
 	"github.com/quorate/quorate/internal/shared/host"
+	"github.com/quorate/quorate/internal/shared/kraftdconfig"
 	"github.com/quorate/quorate/internal/simulation/simhost"
 )
 
-// joinOnce takes a node's id, its host and its quorate.format. Node 1 is on a.test.
-const joinOnce = `node.id=%d
-process.roles=controller
-controller.listener.names=CONTROLLER
-listeners=CONTROLLER://%s:9093
-controller.quorum.bootstrap.servers=a.test:9093
-controller.quorum.auto.join.enable=true
-quorate.auto.join.once=true
-log.dirs=/data
-quorate.format=%s`
+// joinOnce returns the settings of a node that joins the voters once. Node 1 is on a.test.
+func joinOnce(id int, host, format string) string {
+	return kraftdconfig.Controller(id, host+":9093", "/data").BootstrapServers("a.test:9093").
+		With("controller.quorum.auto.join.enable=true", "quorate.auto.join.once=true", "quorate.format="+format).String()
+}
 
 // simulate is synctest.Test on one processor. On several, the timers of a whole program can crash the race detector
 // (golang/go#78156).
@@ -59,9 +54,9 @@ func TestRegistrationEndsWithTheNode(t *testing.T) {
 		require.Less(t, delay, 30*time.Second)
 		simulate(t, func(t *testing.T) {
 			world := simhost.NewWorld(1, simhost.Hardware{Latency: 200 * time.Millisecond, Window: 1 << 20})
-			_, stopLeader := startOn(t, world.NewComputer("a.test"), fmt.Sprintf(joinOnce, 1, "a.test", "bootstrap"))
+			_, stopLeader := startOn(t, world.NewComputer("a.test"), joinOnce(1, "a.test", "bootstrap"))
 			defer stopLeader()
-			p, stop := startOn(t, world.NewComputer("b.test"), fmt.Sprintf(joinOnce, 2, "b.test", "auto"))
+			p, stop := startOn(t, world.NewComputer("b.test"), joinOnce(2, "b.test", "auto"))
 			time.Sleep(delay)
 			p.Signal(syscall.SIGTERM)
 			time.Sleep(20 * time.Second)

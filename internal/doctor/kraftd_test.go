@@ -29,6 +29,7 @@ import (
 	"github.com/quorate/quorate/impl/ssl"
 	"github.com/quorate/quorate/internal/shared/bundle"
 	"github.com/quorate/quorate/internal/shared/client"
+	"github.com/quorate/quorate/internal/shared/kraftdconfig"
 	"github.com/quorate/quorate/internal/shared/launch"
 )
 
@@ -54,10 +55,9 @@ func startSoleVoter(t *testing.T, addr, settings string) *soleVoter {
 	t.Parallel()
 	dir := t.TempDir()
 	v := &soleVoter{T: t, addr: addr}
-	v.config = fmt.Sprintf("node.id=1\nprocess.roles=controller\ncontroller.listener.names=C\nlisteners=C://%s\ncontroller.quorum.voters=1@%[1]s\n"+
-		"log.dirs=%s/data\nquorate.format=always\n%s", addr, dir, settings)
-	require.NoError(t, os.WriteFile(dir+"/1.properties", []byte(v.config), 0o600))
-	cmd := exec.Command(os.Args[0], "-config", dir+"/1.properties", "-log-level", "debug")
+	config := kraftdconfig.Controller(1, addr, dir+"/data").Listener("C", addr).With("quorate.format=always", settings)
+	v.config = config.String()
+	cmd := exec.Command(os.Args[0], "-config", config.Write(t, dir+"/1.properties"), "-log-level", "debug")
 	cmd.Env = append(os.Environ(), "KRAFTD_TEST=1", "CLUSTER_ID=doctor")
 	v.process = launch.StartTest(t, cmd)
 	v.await("bootstrap records")

@@ -14,6 +14,7 @@ import (
 	kfs "github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/metaprops"
+	"github.com/quorate/quorate/internal/shared/kraftdconfig"
 	"github.com/stretchr/testify/require"
 )
 
@@ -36,25 +37,17 @@ func newNodeDirs(t *testing.T, lines ...string) *nodeDirs {
 
 // configure rewrites the configuration. A line of the form KEY= removes that key.
 func (p *nodeDirs) configure(lines ...string) {
-	all := []string{
-		"node.id=1", "process.roles=controller", "controller.listener.names=CONTROLLER", "listeners=CONTROLLER://127.0.0.1:0",
-		"controller.quorum.voters=1@127.0.0.1:9091", "log.dirs=" + p.dir(0) + "," + p.dir(1),
-		"quorate.trace.file=" + p.path(traceFile), "quorate.trace.key.file=" + p.path("trace.key"),
-		"metadata.max.idle.interval.ms=0",
-	}
+	settings := kraftdconfig.Controller(1, "127.0.0.1:0", p.dir(0), p.dir(1)).Voters("127.0.0.1:9091").With(
+		"quorate.trace.file="+p.path(traceFile), "quorate.trace.key.file="+p.path("trace.key"), "metadata.max.idle.interval.ms=0",
+	)
 	for _, line := range lines {
-		key, value, _ := strings.Cut(line, "=")
-		kept := all[:0]
-		for _, l := range all {
-			if !strings.HasPrefix(l, key+"=") {
-				kept = append(kept, l)
-			}
-		}
-		if all = kept; value != "" {
-			all = append(all, line)
+		if key, value, _ := strings.Cut(line, "="); value == "" {
+			settings = settings.Without(key)
+		} else {
+			settings = settings.With(line)
 		}
 	}
-	p.write("node.properties", strings.Join(all, "\n")+"\n")
+	settings.Write(p.t, p.path("node.properties"))
 }
 
 // These are commonly used configuration lines.

@@ -24,6 +24,7 @@ import (
 	"github.com/quorate/quorate/impl/sasl"
 	"github.com/quorate/quorate/internal/shared/cmdline"
 	"github.com/quorate/quorate/internal/shared/host"
+	"github.com/quorate/quorate/internal/shared/kraftdconfig"
 	"github.com/quorate/quorate/internal/simulation/simhost"
 )
 
@@ -105,16 +106,16 @@ func writeSettings(t *testing.T, m *member) {
 		}
 		quorum = "controller.quorum.voters=" + strings.Join(voters, ",")
 	}
-	settings := strings.Join([]string{
-		fmt.Sprint("node.id=", m.id), "process.roles=controller", "log.dirs=" + dataDir, quorum,
-		"quorate.format=bootstrap", "controller.quorum.auto.join.enable=true", "quorate.metrics.listener=" + m.name + httpPort,
-		"controller.listener.names=C,A", "listeners=C://" + m.name + quorumPort + ",A://" + m.name + adminPort,
+	settings := kraftdconfig.Controller(m.id, m.name+quorumPort, dataDir).Without("controller.quorum.voters").With(
+		quorum,
+		"quorate.format=bootstrap", "controller.quorum.auto.join.enable=true", "quorate.metrics.listener="+m.name+httpPort,
+		"controller.listener.names=C,A", "listeners=C://"+m.name+quorumPort+",A://"+m.name+adminPort,
 		"listener.security.protocol.map=C:SASL_PLAINTEXT,A:SASL_PLAINTEXT",
 		"sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256", "sasl.mechanism.controller.protocol=PLAIN",
-		"listener.name.c.scram-sha-256.sasl.jaas.config=" + scram, "listener.name.a.scram-sha-256.sasl.jaas.config=" + scram,
-		"listener.name.c.plain.sasl.jaas.config=" + plain, "listener.name.a.plain.sasl.jaas.config=" + plain,
+		"listener.name.c.scram-sha-256.sasl.jaas.config="+scram, "listener.name.a.scram-sha-256.sasl.jaas.config="+scram,
+		"listener.name.c.plain.sasl.jaas.config="+plain, "listener.name.a.plain.sasl.jaas.config="+plain,
 		"super.users=User:admin", fmt.Sprint("max.connections=", maxConnections), "max.connections.per.ip.overrides=banned.test:0",
-	}, "\n") + "\n" + strings.Join(m.settings, "\n")
+	).With(m.settings...).String()
 	if text, _ := fs.ReadFile(m.computer.Disk(), "/settings"); string(text) != settings {
 		require.NoError(t, fs.WriteFile(m.computer.Disk(), "/settings", []byte(settings)))
 	}

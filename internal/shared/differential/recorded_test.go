@@ -1,7 +1,6 @@
 package differential
 
 import (
-	"fmt"
 	"net/netip"
 	"os"
 	"os/exec"
@@ -16,6 +15,7 @@ import (
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/node/loopback"
+	"github.com/quorate/quorate/internal/shared/kraftdconfig"
 	"github.com/quorate/quorate/internal/shared/launch"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -39,23 +39,15 @@ func TestMain(m *testing.M) {
 func start(t *testing.T, id int, addrs []string, p Profile, settings map[string]string) (string, *os.Process) {
 	dir := t.TempDir()
 	data, file := filepath.Join(dir, "data"), filepath.Join(dir, "node.properties")
-	var voters []string
-	for i, addr := range addrs {
-		voters = append(voters, fmt.Sprintf("%d@%s", i+1, addr))
-	}
-	text := fmt.Sprintf("node.id=%d\nprocess.roles=controller\ncontroller.listener.names=CONTROLLER\nlisteners=CONTROLLER://%s\ncontroller.quorum.voters=%s\nlog.dirs=%s\n",
-		id, addrs[id-1], strings.Join(voters, ","), data)
+	config := kraftdconfig.Controller(id, addrs[id-1], data).Voters(addrs...)
 	options := format.Options{
 		Node: int32(id), Controller: true, StaticVoters: !p.Dynamic, Dirs: []string{data}, ClusterID: ClusterID, Release: p.Release, NewID: metaprops.NewDirectoryID,
 	}
 	if addr := netip.MustParseAddrPort(addrs[0]); p.Dynamic {
-		text += "controller.quorum.voters=\ncontroller.quorum.bootstrap.servers=" + addrs[0] + "\n"
+		config = config.BootstrapServers(addrs[0])
 		options.Standalone = &log.VoterEndpoint{Name: "CONTROLLER", Host: addr.Addr().String(), Port: addr.Port()}
 	}
-	for key, value := range settings {
-		text += key + "=" + value + "\n"
-	}
-	require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
+	config.WithMap(settings).Write(t, file)
 	plan, err := format.New(options)
 	require.NoError(t, err)
 	require.NoError(t, plan.Run(fs.OS{}, func(format.Formatted) {}))
