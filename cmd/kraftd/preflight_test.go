@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -90,6 +91,7 @@ func TestPreflight(t *testing.T) {
 	check(tls, `{"safe":false,"blockers":["ACLs admit`, "-json")
 	require.Equal(t, before, contents(t, dir))
 
+	lines := strings.Count(before[file], "\n")
 	file = tempFile(t, before[file]+"# größe\nssl.key.password=größe\n")
-	check("", file+":13 has characters outside ASCII")
+	check("", fmt.Sprintf("%s:%d has characters outside ASCII", file, lines+2))
 }
