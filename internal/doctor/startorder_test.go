@@ -12,6 +12,7 @@ func TestRolesBeforeTheStart(t *testing.T) {
 	lines := map[string]string{
 		"started":    `msg=started incarnation=1 listen=a:1 voters=1@a:1`,
 		"unattached": `msg="is Unattached" epoch=0 leader=none highWatermark=-1`,
+		"stands":     `msg="is Candidate" epoch=1 leader=none highWatermark=-1`,
 		"leads":      `msg="is Leader" epoch=1 leader=1 highWatermark=-1`,
 		"resigned":   `msg="is Resigned" epoch=1 leader=1 highWatermark=-1`,
 		"leadsAgain": `msg="is Leader" epoch=2 leader=1 highWatermark=-1`,
@@ -23,11 +24,13 @@ func TestRolesBeforeTheStart(t *testing.T) {
 		leads, killed bool
 	}{
 		"the first start":          {"unattached leads started", true, false},
+		"a sole voter":             {"leads started", true, false},
+		"a killed sole voter":      {"started leads . leadsAgain started", true, true},
 		"a start between roles":    {"unattached started leads", true, false},
 		"after a shutdown":         {"started unattached leads . stops resigned stopped resigned leadsAgain started", true, false},
 		"after a kill":             {"started unattached leads . resigned leadsAgain started", true, true},
 		"both starts":              {"unattached leads started . resigned leadsAgain started", true, true},
-		"a quick kill":             {"started unattached leads started", false, true},
+		"a quick kill":             {"started unattached stands leads started", false, true},
 		"a log without its start":  {"unattached leads . started", false, true},
 		"the role of the shutdown": {"started unattached leads . stops resigned stopped started", false, false},
 	} {

@@ -149,7 +149,7 @@ const repeatGap = 10 * time.Second
 func NewBuilder() *Builder {
 	t := &Builder{nodes: map[int32]*nodeLog{}, seen: map[uint64]string{}, repeated: map[uint64][]*fact{}, seed: maphash.MakeSeed(), writers: map[string]*writer{},
 		conditions: map[conditionKey]*condition{}, closed: map[int32][]int64{}}
-	t.order = startOrder{take: t.take, awaitsRole: map[int32]bool{}}
+	t.order = startOrder{take: t.take, lastRole: map[int32]string{}}
 	return t
 }
 

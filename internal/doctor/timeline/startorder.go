@@ -14,6 +14,8 @@ const (
 	maxStartDelay = 2 * time.Second
 	// maxDelayed limits the entries that a startOrder keeps.
 	maxDelayed = 1000
+	// justStarted stands for the role of a process that has logged only its start.
+	justStarted = "started"
 )
 
 // startOrder moves the line "started" of a kraftd before the first role of that process. On a busy machine, releases up to
@@ -23,8 +25,8 @@ const (
 type startOrder struct {
 	take    func(*logline.Entry)
 	delayed []delayedEntry
-	// awaitsRole has the nodes whose latest process has logged its start, but no role yet.
-	awaitsRole map[int32]bool
+	// lastRole has the role of each node's latest process. It is justStarted between a start and the first role after it.
+	lastRole map[int32]string
 }
 
 type delayedEntry struct {
@@ -44,7 +46,6 @@ func (o *startOrder) add(l *logline.Entry) {
 	case l.Context != logline.Kraftd:
 	case isKraftdStart(l):
 		first := slices.IndexFunc(o.delayed, func(d delayedEntry) bool { return d.mayBegin && d.Node == l.Node })
-		o.awaitsRole[l.Node] = first < 0
 		if first >= 0 {
 			o.settle(l.Node)
 			start := delayedEntry{Entry: *l}
@@ -52,12 +53,13 @@ func (o *startOrder) add(l *logline.Entry) {
 			o.delayed = slices.Insert(o.delayed, first, start)
 			return
 		}
+		o.lastRole[l.Node] = justStarted
 	case isKraftdEnd(l):
 		o.settle(l.Node)
-		o.awaitsRole[l.Node] = false
+		delete(o.lastRole, l.Node)
 	case kraftdRole(l) != "":
-		mayBegin = !o.awaitsRole[l.Node] && mayBeFirstRole(l)
-		o.awaitsRole[l.Node] = false
+		mayBegin = mayBeginProcess(l, o.lastRole[l.Node])
+		o.lastRole[l.Node] = kraftdRole(l)
 	}
 	if mayBegin || len(o.delayed) > 0 {
 		o.delayed = append(o.delayed, delayedEntry{*l, mayBegin})
@@ -96,10 +98,11 @@ func (o *startOrder) flush() {
 	o.delayed = nil
 }
 
-// mayBeFirstRole reports whether a role can have been read from the disk. A new replica knows no high watermark, and never leads.
-func mayBeFirstRole(l *logline.Entry) bool {
+// mayBeginProcess reports whether a role can be the first of a new process, whose replica knows no high watermark yet.
+func mayBeginProcess(l *logline.Entry, lastRole string) bool {
 	role := kraftdRole(l)
-	return l.Attributes["highWatermark"] == "-1" && role != "Leader" && role != "Prospective"
+	inElection := role == "Prospective" || role == "Candidate" || role == "Leader" && lastRole == "Candidate" // a sole voter leads at once
+	return l.Attributes["highWatermark"] == "-1" && lastRole != justStarted && !inElection
 }
 
 func isKraftdStart(l *logline.Entry) bool {
