@@ -70,6 +70,8 @@ func lockDir(dir string, command int) (unlock func(), err error) {
 	return func() {
 		held.Lock()
 		defer held.Unlock()
+		// Closing is not enough while a child process that is starting shares the descriptor.
+		_ = syscall.FcntlFlock(f.Fd(), command, &syscall.Flock_t{Type: syscall.F_UNLCK})
 		f.Close()
 		held.files = slices.DeleteFunc(held.files, func(h os.FileInfo) bool { return h == mine })
 	}, nil
