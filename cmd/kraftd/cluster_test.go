@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/impl/node/loopback"
 	"github.com/quorate/quorate/internal/shared/kraftdconfig"
 	"github.com/quorate/quorate/internal/shared/launch"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/stretchr/testify/require"
 )
 
@@ -23,6 +24,7 @@ func TestMain(m *testing.M) {
 	if os.Getenv("KRAFTD_TEST") != "" {
 		main()
 	}
+	testlevel.MostlyWaits()
 	os.Exit(m.Run())
 }
 
@@ -41,6 +43,7 @@ func startWith(t *testing.T, environ []string, args ...string) *process {
 // Three nodes are formatted, start from configuration files and elect a leader. The leader hands over leadership
 // when it is stopped, and the nodes' files can be dumped.
 func TestThreeNodes(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	addrs := []string{loopback.Addr(t), loopback.Addr(t), loopback.Addr(t)}
 	nodes := make([]*process, 3)

@@ -18,6 +18,7 @@ import (
 
 // A running voter is removed and unregistered with the short flags of Kafka's tool.
 func TestRemoveController(t *testing.T) {
+	t.Parallel()
 	dirs, addrs, metrics := []string{t.TempDir(), t.TempDir()}, []string{loopback.Addr(t), loopback.Addr(t)}, loopback.Addr(t)
 	var last *process
 	start := func(i int, how, more string) (file string) {

@@ -135,6 +135,7 @@ func get(adm *kadm.Client, ctx context.Context, topic, name string) (string, err
 // TestFranz uses the franz-go client to query kraftd's APIs, its leader, topic and broker configurations, and the
 // log.
 func TestFranz(t *testing.T) {
+	t.Parallel()
 	v := startVoters(t, "")
 	adm := v.admin()
 	leader := v.leader()
@@ -247,6 +248,7 @@ var registers = porcupine.Model{
 
 // Clients write and read configurations while the leader is killed. The history of each key must be linearizable.
 func TestConfigsAreLinearizable(t *testing.T) {
+	t.Parallel()
 	v := startVoters(t, "metadata.log.max.record.bytes.between.snapshots=20000\nmetadata.max.retention.bytes=30000\n")
 	first := v.admin()
 	leader := v.leader()

@@ -25,7 +25,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// used checks that an exited process used at most 256 MiB of memory and 5 s of CPU time.
+// used checks that an exited process used at most 256 MiB of memory and 5 s of CPU time. On Linux, its peak includes the
+// memory that this process had when it started the other, so such a test is not parallel.
 func used(t *testing.T, p *process) {
 	t.Helper()
 	u := p.ProcessState.SysUsage().(*syscall.Rusage)

@@ -11,6 +11,7 @@ import (
 
 // kraftd must import only the implementation, not the specification or the checker.
 func TestImports(t *testing.T) {
+	t.Parallel()
 	out, err := exec.Command("go", "list", "-deps", ".").Output()
 	require.NoError(t, err)
 	const module = "github.com/quorate/quorate/"

@@ -110,6 +110,7 @@ var mistakes = map[string]func(*owner){
 }
 
 func TestOperatorMistakes(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("slow with the race detector")
 	}
@@ -125,7 +126,10 @@ func TestOperatorMistakes(t *testing.T) {
 		for begins, make := range mistakes {
 			if strings.HasPrefix(line[1], begins) {
 				found = true
-				t.Run(begins, func(t *testing.T) { make(newOwner(t, 1, "1@127.0.0.1:1", "127.0.0.1:0")) })
+				t.Run(begins, func(t *testing.T) {
+					t.Parallel()
+					make(newOwner(t, 1, "1@127.0.0.1:1", "127.0.0.1:0"))
+				})
 			}
 		}
 		require.True(t, found, "no test of %q", line[1])

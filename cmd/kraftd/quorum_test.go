@@ -186,6 +186,7 @@ func describeUntilTimeout(t *testing.T, addrs string) (errs string) {
 
 // The command waits for an election to finish.
 func TestQuorumWaits(t *testing.T) {
+	t.Parallel()
 	var asked atomic.Int32
 	addr := fake(t, func(r kmsg.Request) (kmsg.Response, []byte) {
 		if r.Key() == 55 && asked.Add(1) < 3 {
@@ -200,6 +201,7 @@ func TestQuorumWaits(t *testing.T) {
 
 // The command waits, up to -timeout, for nodes that are not listening yet.
 func TestQuorumWaitsForListener(t *testing.T) {
+	t.Parallel()
 	addr := loopback.Addr(t)
 	require.Contains(t, describeUntilTimeout(t, addr), addr+" cannot be reached")
 
@@ -228,6 +230,7 @@ func TestQuorumWaitsForListener(t *testing.T) {
 }
 
 func TestQuorumRefused(t *testing.T) {
+	t.Parallel()
 	none := fake(t, describes(6, nil))
 	for addr, want := range map[string]string{
 		none:                                 "no leader was found within ",

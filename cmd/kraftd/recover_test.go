@@ -18,6 +18,7 @@ import (
 // TestBackupAndRecover restores a dynamic quorum from the backup of a running node, using a configuration that
 // Kafka accepts but kraftd start does not.
 func TestBackupAndRecover(t *testing.T) {
+	t.Parallel()
 	o := newOwner(t, 1, "", "127.0.0.1:0")
 	before, after := loopback.Addr(t), loopback.Addr(t)
 	o.set("controller.quorum.bootstrap.servers", before)
@@ -63,6 +64,7 @@ func TestBackupAndRecover(t *testing.T) {
 // TestJoinAfterRecovery adds an empty node to a quorum that went from three voters to one. It must
 // fetch the batch that made this change.
 func TestJoinAfterRecovery(t *testing.T) {
+	t.Parallel()
 	var nodes []*owner
 	var addrs, voters []string
 	for id := 1; id <= 3; id++ {
@@ -95,6 +97,7 @@ func TestJoinAfterRecovery(t *testing.T) {
 
 // TestRecoverBesideRunningQuorum stops one of three static voters, and takes it for the only survivor.
 func TestRecoverBesideRunningQuorum(t *testing.T) {
+	t.Parallel()
 	addrs := []string{loopback.Addr(t), loopback.Addr(t), loopback.Addr(t)}
 	var nodes []*owner
 	var running []*process

@@ -26,6 +26,7 @@ import (
 // Secrets appear only in the log and its checkpoints. Responses, log lines, metrics, traces and command output must
 // omit them, but must include the values that are not secret.
 func TestSecretsAreNotPrinted(t *testing.T) {
+	t.Parallel()
 	const secret, open = "hunter2", "12345"
 	addr, dir := loopback.Addr(t), t.TempDir()
 	file := kraftdconfig.Controller(1, addr, dir+"/d").With(

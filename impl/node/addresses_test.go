@@ -35,6 +35,7 @@ func (c *dynamicCluster) replace(i int) {
 // A node's log may list the leader's id at an old address. The node reaches the leader anyway, and so gets the rest of
 // the log.
 func TestLeaderHasOldAddressInLog(t *testing.T) {
+	t.Parallel()
 	const refuses, silent, runs = "nothing is at the old address", "it is silent", "the removed node still runs"
 	for _, name := range []string{refuses, silent, runs} {
 		t.Run(name, func(t *testing.T) {
@@ -66,6 +67,7 @@ func TestLeaderHasOldAddressInLog(t *testing.T) {
 
 // A joining node gets the log in parts. The first has the only voter at an address that it has left.
 func TestJoinAfterLeaderMoved(t *testing.T) {
+	t.Parallel()
 	c := newDynamicCluster(t, 2)
 	c.trace = false
 	c.start(0)
@@ -93,6 +95,7 @@ func silentAt(silent string) func(context.Context, string, string) (net.Conn, er
 
 // Only the voter that stays can be elected, and its configuration lacks the other's new address.
 func TestOneOfTwoVotersMoves(t *testing.T) {
+	t.Parallel()
 	c := newDynamicCluster(t, 2)
 	old := slices.Clone(c.addrs)
 	c.start(0)

@@ -198,6 +198,7 @@ func TestZeroCheckpointBeforeKIP1170(t *testing.T) {
 // A node without a cluster id stops rather than follow a second leader. Once it knows the id, it follows any
 // leader.
 func TestOneLeaderWithoutClusterID(t *testing.T) {
+	t.Parallel()
 	c := newSteadyCluster(t, 3, true, nil)
 	leader := c.leader()
 	watch := func(id core.ReplicaID) *Node {

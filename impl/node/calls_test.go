@@ -21,6 +21,7 @@ import (
 
 // Three nodes take writes and snapshots, and each is killed or closed once. Their recorded calls are accepted.
 func TestTraceCalls(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	var voters []node.Voter
 	for id := range 3 {

@@ -145,6 +145,7 @@ var smallCatchUp = Config{
 }
 
 func TestCatchUpOnASlowLink(t *testing.T) {
+	t.Parallel()
 	r := newCatchUpRun(t, smallCatchUp, 1_000_000)
 	r.join()
 	most := 0
@@ -163,6 +164,7 @@ func TestCatchUpOnASlowLink(t *testing.T) {
 
 // With TLS, responses are read under a connection deadline, which must also be extended.
 func TestCatchUpOnASlowLinkWithTLS(t *testing.T) {
+	t.Parallel()
 	cfg := smallCatchUp
 	cfg.TLS = newAuthority(t, "ca").tls("node", "127.0.0.1", ClientAuthNone)
 	r := newCatchUpRun(t, cfg, 600_000)
@@ -172,6 +174,7 @@ func TestCatchUpOnASlowLinkWithTLS(t *testing.T) {
 }
 
 func TestStallsAreReported(t *testing.T) {
+	t.Parallel()
 	chunked := smallCatchUp
 	chunked.Core.MaxSnapshotBytes = 100_000
 	for reason, c := range map[Stall]struct {
@@ -193,7 +196,9 @@ func TestStallsAreReported(t *testing.T) {
 		}, 20, "is corrupt"},
 	} {
 		t.Run(reason.String(), func(t *testing.T) {
-			logged := captureLogs(t)
+			t.Parallel()
+			logged := new(logs)
+			c.cfg.Logger = slog.New(slog.NewTextHandler(logged, nil))
 			c.cfg.CatchUpBytes = c.budget
 			r := newCatchUpRun(t, c.cfg, 1_000_000)
 			c.fault(r)
@@ -213,6 +218,7 @@ func TestStallsAreReported(t *testing.T) {
 }
 
 func TestRetentionBoundsTheDirectory(t *testing.T) {
+	t.Parallel()
 	const retention = 4 << 20
 	for name, policy := range map[string]snapshot.Policy{
 		"frequent snapshots": {MaxBytes: retention / 4}, "rare snapshots": {MaxBytes: 1 << 30}, "hourly snapshots": {MaxIntervalMs: 3_600_000},
@@ -237,6 +243,7 @@ func TestRetentionBoundsTheDirectory(t *testing.T) {
 
 // A large state postpones the next snapshot, but no longer than MaxSnapshotDelay, or until twice its 100 records.
 func TestMaxSnapshotDelay(t *testing.T) {
+	t.Parallel()
 	for delay, taken := range map[time.Duration]bool{time.Hour: false, 50 * time.Millisecond: true} {
 		c := newCluster(t, 1, false, func(cfg *Config) {
 			cfg.Machine, cfg.Snapshots, cfg.ScaleSnapshots, cfg.MaxSnapshotDelay = fixedState{1_000_000}, snapshot.Policy{MaxBytes: 1000}, true, delay
@@ -284,6 +291,7 @@ func BenchmarkCatchUp(b *testing.B) {
 
 // A batch cannot be split, so the leader must stay in office until the batch reaches a majority.
 func TestBatchThatOutlastsAllTimeoutsCommits(t *testing.T) {
+	t.Parallel()
 	addrs := []string{loopback.Addr(t), loopback.Addr(t)}
 	var voters []Voter
 	for i, addr := range addrs {

@@ -181,6 +181,7 @@ func TestDamageSweep(t *testing.T) {
 
 // A follower may never learn that the records it has acknowledged are committed.
 func TestFlushedRecordsAreProtectedWithoutTheCommittedFile(t *testing.T) {
+	t.Parallel()
 	files, _, _ := sweptDirectories(t)
 	delete(files, sweptLog+"committed")
 	segments := slices.DeleteFunc(slices.Sorted(maps.Keys(files)), func(name string) bool { return !strings.HasSuffix(name, ".log") })

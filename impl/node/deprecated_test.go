@@ -11,6 +11,7 @@ import (
 )
 
 func TestDeprecatedHooksReachTheLoop(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3, false, nil)
 	leader := c.leader()
 	n, peer := c.nodes[leader], c.nodes[(leader+1)%3]

@@ -8,6 +8,7 @@ import (
 
 // If the leader's process exits, the followers elect a new leader without waiting for the fetch timeout.
 func TestFailover(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3, false, func(cfg *Config) {
 		cfg.Core = core.Config{ElectionTimeout: 300, FetchTimeout: 600_000}
 	})

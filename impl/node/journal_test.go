@@ -12,6 +12,7 @@ import (
 // A machine that stores its state elsewhere reads committed records at its own pace and chooses the log start. This
 // also works after a crash and on a node that was down.
 func TestCommittedAndTrimTo(t *testing.T) {
+	t.Parallel()
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	of, adjust := journals(3, nil)

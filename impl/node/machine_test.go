@@ -228,6 +228,7 @@ func TestStopWhileSnapshotIsWritten(t *testing.T) {
 
 // A state machine error stops the node, and the node's error has the location and the cause.
 func TestMachineFailure(t *testing.T) {
+	t.Parallel()
 	broken := errors.New("it is broken")
 	for call, wantText := range map[string]string{
 		"apply":         "state machine: apply the batch at offset 2: it is broken",
@@ -282,6 +283,7 @@ func TestMachineFailure(t *testing.T) {
 // The leader's machine is notified after it has applied all earlier epochs. Each machine is notified of each leader
 // once.
 func TestLeaderChange(t *testing.T) {
+	t.Parallel()
 	of, adjust := journals(3, func(cfg *Config) { cfg.Core.GrantPreVoteAfterEnd = true }) // see TestGracefulClose
 	c := newSteadyCluster(t, 3, false, adjust)
 	for i := range 10 {
@@ -318,6 +320,7 @@ func TestLeaderChange(t *testing.T) {
 // The records of one call form one batch, and Propose returns its position. An invalid call is rejected and writes
 // nothing.
 func TestPropose(t *testing.T) {
+	t.Parallel()
 	c := newSteadyCluster(t, 3, false, func(cfg *Config) { cfg.Core.MaxBatchRecords = 5 })
 	c.append("first")
 	n := c.nodes[c.leader()]
@@ -361,6 +364,7 @@ func TestPropose(t *testing.T) {
 // appends beyond the queue limit immediately, and the queued appends when it resigns. Those appends never take
 // effect.
 func TestBackpressure(t *testing.T) {
+	t.Parallel()
 	c := newSteadyCluster(t, 3, false, func(cfg *Config) { cfg.Core.MaxPendingAppends = 3 })
 	// No append is committed first: after a slow one, the leader would overlap batches.
 	leader := c.leader()

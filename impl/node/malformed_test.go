@@ -43,6 +43,7 @@ func framed(b ...byte) []byte {
 }
 
 func TestMalformedRequests(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1, true, nil)
 	c.append("a")
 	n := c.nodes[0]
@@ -104,6 +105,7 @@ func rawExchangeBriefly(t testing.TB, addr net.Addr, b []byte) {
 
 // TestUnexpectedRequests sends well-formed requests that no correct replica would send.
 func TestUnexpectedRequests(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3, true, nil)
 	c.append("a")
 	big := core.Offset(1) << 62
@@ -164,6 +166,7 @@ func TestFetchInsideBatch(t *testing.T) {
 
 // A malformed response only fails its request.
 func TestMalformedResponses(t *testing.T) {
+	t.Parallel()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	defer l.Close()

@@ -229,6 +229,7 @@ func (c *dynamicCluster) agree(voters ...core.ReplicaKey) {
 // With real sockets and files, a quorum grows from one voter to three, the leader leaves and rejoins, all nodes are
 // killed, and a fourth node joins.
 func TestMembership(t *testing.T) {
+	t.Parallel()
 	c := newDynamicCluster(t, 4)
 	for i := range 3 {
 		c.start(i)
@@ -295,6 +296,7 @@ func TestLostDisk(t *testing.T) {
 
 // A node with AutoJoin adds itself as a voter (KIP-1186).
 func TestAutoJoin(t *testing.T) {
+	t.Parallel()
 	c := newDynamicCluster(t, 3)
 	c.join = true
 	for i := range 3 {
@@ -370,6 +372,7 @@ func TestVoterRequests(t *testing.T) {
 
 // A snapshot's header holds the voter set at its end, and a node that starts from the snapshot uses that set.
 func TestSnapshotHasVoters(t *testing.T) {
+	t.Parallel()
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	c := newDynamicCluster(t, 3)

@@ -16,9 +16,15 @@ import (
 	"github.com/quorate/quorate/impl/node/loopback"
 	"github.com/quorate/quorate/impl/quorumstate"
 	"github.com/quorate/quorate/impl/wire"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/traces/event"
 	"github.com/stretchr/testify/require"
 )
+
+func TestMain(m *testing.M) {
+	testlevel.MostlyWaits()
+	m.Run()
+}
 
 // cluster is an in-process quorum whose nodes communicate over loopback.
 type cluster struct {
@@ -199,6 +205,7 @@ func (c *cluster) converge() {
 }
 
 func TestThreeNodes(t *testing.T) {
+	t.Parallel()
 	c := newSteadyCluster(t, 3, true, nil)
 	leader := c.leader()
 	for i := range 20 {
@@ -281,6 +288,7 @@ func (c *cluster) checkTraces() {
 }
 
 func TestGracefulClose(t *testing.T) {
+	t.Parallel()
 	// Without the fix for KAFKA-20895, a follower may reject the successor's pre-vote, and both then wait for their
 	// fetch timeouts.
 	c := newSteadyCluster(t, 3, false, func(cfg *Config) { cfg.Core.GrantPreVoteAfterEnd = true })
@@ -362,6 +370,7 @@ func (c *notingConn) Read(b []byte) (int, error) {
 
 // TestBeforePreVote uses the protocol before Kafka 4.0: Vote version 1, and one voter limited to Fetch version 17.
 func TestBeforePreVote(t *testing.T) {
+	t.Parallel()
 	var requests requestLog
 	const old = 3
 	c := newCluster(t, 3, true, func(cfg *Config) {
@@ -419,6 +428,7 @@ func TestBeforePreVote(t *testing.T) {
 }
 
 func TestConcurrentClients(t *testing.T) {
+	t.Parallel()
 	c := newSteadyCluster(t, 3, true, nil)
 	var wg sync.WaitGroup
 	var mu sync.Mutex

@@ -33,6 +33,7 @@ func requireTrouble(t *testing.T, n *Node, texts ...string) {
 
 // One of three nodes has a different cluster id. It reports both ids, and the other two elect a leader.
 func TestOtherCluster(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3, false, func(cfg *Config) {
 		if cfg.ID == 3 {
 			cfg.ClusterID, cfg.Properties = "tset", "d/meta.properties"
@@ -60,6 +61,7 @@ func TestOtherCluster(t *testing.T) {
 
 // A follower whose leader has failed still names that leader, and reports unresponsive peers until one responds.
 func TestNoPeerResponds(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 2, false, nil)
 	c.append("a")
 	leader := c.leader()
@@ -74,6 +76,7 @@ func TestNoPeerResponds(t *testing.T) {
 
 // All voters restart at new addresses, while the log has their old addresses.
 func TestAllVotersMoved(t *testing.T) {
+	t.Parallel()
 	c := newDynamicCluster(t, 3)
 	for i := range c.nodes {
 		c.start(i)
@@ -104,6 +107,7 @@ func TestAllVotersMoved(t *testing.T) {
 
 // A node with a voter's id but a different disk is not that voter, at any address.
 func TestOtherDisk(t *testing.T) {
+	t.Parallel()
 	c := newDynamicCluster(t, 2)
 	require.NoError(t, os.RemoveAll(c.path(0)))
 	c.writeZero(2)
@@ -175,6 +179,7 @@ func TestTrouble(t *testing.T) {
 
 // Nodes report the TLS or authorization problem that prevents them from voting.
 func TestSecurityTrouble(t *testing.T) {
+	t.Parallel()
 	a := newAuthority(t, "a")
 	for name, c := range map[string]struct {
 		first, second *TLS

@@ -93,6 +93,7 @@ func TestStoppedNodeHasClosedItsListener(t *testing.T) {
 
 // Every pending append returns when the node stops, whatever stage it has reached.
 func TestAppendsEndWithTheNode(t *testing.T) {
+	t.Parallel()
 	for i := range 20 {
 		c := newCluster(t, 1, false, func(cfg *Config) { cfg.Core.MaxPendingAppends = 8 }) // the other appends block on the full queue
 		c.append("a")

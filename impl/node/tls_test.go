@@ -58,6 +58,7 @@ func (l *logs) String() string {
 	return l.b.String()
 }
 
+// captureLogs replaces the default logger, so its test cannot be parallel.
 func captureLogs(t testing.TB) *logs {
 	l, before := new(logs), slog.Default()
 	slog.SetDefault(slog.New(slog.NewTextHandler(l, nil)))
@@ -143,6 +144,7 @@ func TestMutualTLS(t *testing.T) {
 
 // Without client certificates, all clients are anonymous and may send any request.
 func TestTLSWithoutClientCertificates(t *testing.T) {
+	t.Parallel()
 	a := newAuthority(t, "ca")
 	c := tlsCluster(t, a, 2, ClientAuthNone)
 	c.append("a")

@@ -18,6 +18,7 @@ import (
 // Three running nodes start recording, one is killed and restarts, and recording stops while two keep running. The
 // traces are accepted with no hidden events.
 func TestTraceBeginsLate(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	var voters []node.Voter
 	var listeners []net.Listener

@@ -31,6 +31,7 @@ func cuttingProxy(t testing.TB, to string, after int64) (addr string, cuts *atom
 // snapshot size, and then fetches the rest of the log. If its connections keep breaking, the transfer resumes at
 // the same position.
 func TestFetchSnapshot(t *testing.T) {
+	t.Parallel()
 	for _, test := range []struct {
 		name  string
 		value int // bytes
@@ -47,7 +48,10 @@ func TestFetchSnapshot(t *testing.T) {
 		if testing.Short() && test.chunk != 97 && test.cut == 0 {
 			continue
 		}
-		t.Run(test.name, func(t *testing.T) { fetchSnapshot(t, test.value, test.chunk, test.cut, test.wiped) })
+		t.Run(test.name, func(t *testing.T) {
+			t.Parallel()
+			fetchSnapshot(t, test.value, test.chunk, test.cut, test.wiped)
+		})
 	}
 }
 

@@ -26,6 +26,7 @@ func newStaticCluster(t *testing.T, size, voters int) *dynamicCluster {
 // A static quorum refuses the upgrade while a voter is down, becomes dynamic, adds a voter, and
 // restarts without its configured voters.
 func TestUpgradeKRaftVersion(t *testing.T) {
+	t.Parallel()
 	c, ctx := newStaticCluster(t, 4, 3), t.Context()
 	c.start(0)
 	c.start(1)
@@ -107,6 +108,7 @@ func upgradeAlone(t *testing.T, c *dynamicCluster) *Node {
 
 // A node whose upgrade was never committed truncates it, and reports kraft.version 0 again.
 func TestTruncatedUpgrade(t *testing.T) {
+	t.Parallel()
 	c := newStaticCluster(t, 3, 3)
 	old := upgradeAlone(t, c)
 	at := int(old.cfg.ID) - 1

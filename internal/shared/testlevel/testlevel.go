@@ -10,7 +10,9 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"runtime"
 	"slices"
+	"strconv"
 	"testing"
 )
 
@@ -81,4 +83,15 @@ func Missing(t testing.TB, reason error) {
 // Pick returns the value for the selected level, such as a number of seeds.
 func Pick[T any](quick, merge, release T) T {
 	return []T{Quick: quick, Merge: merge, Release: release}[Current()]
+}
+
+// MostlyWaits raises the default of the flag -parallel, for a package whose parallel tests mostly wait for timers, sockets
+// or processes. Go's default is one test for each CPU. Call it from TestMain, before the flags are parsed.
+func MostlyWaits() {
+	const perCPU, most = 4, 8 // eight tests with their processes fit into the GiB that make test allows a package
+	cpus := runtime.GOMAXPROCS(0)
+	tests := max(cpus, min(perCPU*cpus, most))
+	if err := flag.Set("test.parallel", strconv.Itoa(tests)); err != nil {
+		panic(err)
+	}
 }
