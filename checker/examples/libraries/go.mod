@@ -9,7 +9,7 @@ replace golang.org/x/sync => golang.org/x/sync v0.0.0-20200317015054-43a5402ce75
 
 require (
 	github.com/jackc/puddle v1.1.3
-	github.com/panjf2000/ants/v2 v2.7.5
+	github.com/panjf2000/ants/v2 v2.12.1
 	github.com/quorate/quorate v0.0.0
 	golang.org/x/sync v0.12.0
 )

@@ -1,7 +1,6 @@
 package libraries
 
 import (
-	"runtime"
 	"sync/atomic"
 	"testing"
 
@@ -23,10 +22,6 @@ func workersModel() *model.Model[Workers] {
 }
 
 func TestWorkers(t *testing.T) {
-	// This version of ants counts a new worker only after it has released its lock. Submitters that Grow wakes on two
-	// cores can therefore exceed the capacity, in about one run of a hundred.
-	cores := runtime.GOMAXPROCS(1)
-	defer runtime.GOMAXPROCS(cores)
 	modeltest.DriveWith(t, workersModel(), func(r *modeltest.Run[Workers]) {
 		var running atomic.Int32
 		finish := make(chan struct{})
