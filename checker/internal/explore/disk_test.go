@@ -10,6 +10,8 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -146,14 +148,10 @@ func TestDiskFailures(t *testing.T) {
 				}
 				return os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o644)
 			}
-			got, err := Run(spec, Options{Workers: 2, KeepGoing: true, Mem: mem, Dir: t.TempDir(), openFile: open})
-			// On a busy machine, one worker may get so little work that it never writes to its file. Such a run has lost nothing.
-			for attempt := 0; err == nil && attempt < 20; attempt++ {
-				want, plainErr := Run(spec, Options{Workers: 2, KeepGoing: true})
-				require.NoError(t, plainErr)
-				require.Equal(t, stableResult(want), stableResult(got))
-				got, err = Run(spec, Options{Workers: 2, KeepGoing: true, Mem: mem, Dir: t.TempDir(), openFile: open})
-			}
+			var err error
+			synctest.Test(t, func(t *testing.T) {
+				_, err = Run[loopState](evenlyPaced{spec}, Options{Workers: 2, KeepGoing: true, Mem: mem, Dir: t.TempDir(), openFile: open})
+			})
 			require.ErrorIs(t, err, syscall.ENOSPC)
 			assert.ErrorContains(t, err, "/dev/full")
 			var e *ModelError
@@ -200,6 +198,17 @@ func TestDiskFailures(t *testing.T) {
 	require.ErrorContains(t, err, "/none")
 	_, err = Run(spec, Options{Mem: 1 << 30, Exact: true})
 	require.ErrorContains(t, err, "exact")
+}
+
+// evenlyPaced takes virtual time to expand states. All workers then advance at the same pace, however they are scheduled, so
+// each gets enough work to write to its files.
+type evenlyPaced struct{ *loops }
+
+func (p evenlyPaced) Next(s *loopState, out *Sink[loopState]) {
+	if s.N%256 == 0 {
+		time.Sleep(time.Microsecond)
+	}
+	p.loops.Next(s, out)
 }
 
 // sabotaged calls sabotage while states numbered at or higher are expanded, until sabotage succeeds.
