@@ -346,6 +346,8 @@ type knobs struct {
 	fullDisk           int // per mille of storage failures that are a temporarily full disk
 	fullMax            Time
 	weights            [numFaults]int
+	// requestFailed, if not nil, is called before a replica learns of a failed request.
+	requestFailed func(from, to core.ReplicaID, refused bool)
 
 	thinkMax      Time
 	clientTimeout Time

@@ -254,6 +254,9 @@ func (c *cluster) requestFails(it *item) error {
 		return nil
 	}
 	in := core.Input{Kind: core.InputRequestFailed, Peer: it.conn.to.id, Correlation: it.correlation, Error: core.BrokerNotAvailable, Refused: it.conn.accepted == 0}
+	if observe := c.knobs.requestFailed; observe != nil {
+		observe(n.id, in.Peer, in.Refused)
+	}
 	return n.input(&in, driver.Link{})
 }
 
