@@ -96,7 +96,8 @@ func TestImporter(t *testing.T) {
 	}
 }
 
-// compareVerdicts runs a seed, and describes both verdicts. Only a run without a verdict may differ.
+// compareVerdicts runs a seed, and describes both verdicts. Only a run without a verdict may differ, or one whose
+// log cannot show the violation.
 func compareVerdicts(t *testing.T, lab *kafkatest.Lab, seed int) string {
 	findings, err := findingsOf(lab, seed)
 	if err != nil {
@@ -134,6 +135,9 @@ func compareVerdicts(t *testing.T, lab *kafkatest.Lab, seed int) string {
 	switch {
 	case res.Verdict == traces.Undecided:
 		t.Logf("seed %d: %s: %s", seed, result, why)
+	case res.Verdict == traces.Accepted && len(violations) == 1 && endsAtUnflushedCommit(log, findings):
+		result += ", since a sole log ends at the lost commit"
+		t.Logf("seed %d: %s", seed, result)
 	case res.Verdict != native, res.Rejection != nil && res.Rejection.KnownBug != "" && !slices.Contains(violations, res.Rejection.KnownBug):
 		t.Errorf("seed %d: %s %v\n%s", seed, result, violations, why)
 	case native == traces.Rejected && res.Rejection.KnownBug == "":
@@ -142,6 +146,20 @@ func compareVerdicts(t *testing.T, lab *kafkatest.Lab, seed int) string {
 		result += ", with events left out"
 	}
 	return result
+}
+
+// endsAtUnflushedCommit reports whether the only log of a run ends with the commit that its node has lost in a power failure. An
+// idle voter's log ends in the same way, so the importer must accept it (docs/check-a-run.md).
+func endsAtUnflushedCommit(log *kafkalog.Log, findings []kafkatest.Finding) bool {
+	logs := slices.Collect(maps.Values(log.Events))
+	if len(logs) != 1 || len(logs[0]) == 0 {
+		return false
+	}
+	last := logs[0][len(logs[0])-1].State
+	commit := fmt.Sprintf("has committed the records below offset %d ", last.HighWatermark)
+	return last.Role == "Leader" && slices.ContainsFunc(findings, func(f kafkatest.Finding) bool {
+		return f.Kind == judge.CommitBeforeFlush && strings.Contains(f.Text, commit)
+	})
 }
 
 // findingsOf runs a seed, unless its logs and findings have been kept.
