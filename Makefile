@@ -10,22 +10,40 @@ include tools/make/external.mk # checks that need Kafka, TLC, MPI or Kubernetes
 include tools/make/measure.mk  # measurements and pictures for the manual
 include tools/make/release.mk  # packages, and `make check-deep`
 
-.PHONY: build check first-checker test bench trace prove lint demo clean help
+.PHONY: build check check-spec check-impl first-checker test bench trace prove lint demo clean help
 
 build: ## Build the commands into bin/
 	go build -o bin/ ./cmd/...
 
 SMOKE ?= Overview|Fetch|Commit/memory|Commit/disk|Commit/replicated/flush=3ms/writers
 
+smoke_test = go test -vet=off -run '^$$' -bench '$(SMOKE)' -benchtime 0.5s ./bench
+
+# BOTH tells each half that the other runs too. They then share one build and one summary, and the smoke test runs beside the bugs.
+check: ## Check the specification and the implementation: check-spec and check-impl, with one summary
+	@$(MAKE) --no-print-directory check-spec BOTH=1
+	@$(MAKE) --no-print-directory check-impl BOTH=1
+	@awk -f $(SCRIPTS)/last-screen.awk out/goals.txt out/guarantees.txt
+
 # brief prints one line for a step, or all its output with DETAILS=1. both runs two commands at once.
-check: first-checker ## Check models, bugs, and fresh and stored runs, and smoke-test the benchmarks
+check-spec: first-checker ## Check the specification: all small models, and known bugs
 	@mkdir -p out
 	@echo 'While the programs compile, the checker tries every order of events in two elections among three nodes.'
 	@$(call both,$(MAKE) -s build,$(first_verdict) bin/first/kraft check -model election)
-	@echo 'Next come all small models, then known bugs, then runs of the programs. A summary follows.'
+	@echo 'Next come all small models, then known bugs$(if $(BOTH),$(comma) then runs of the programs. A summary follows).'
 	bin/quorate check -summary out/guarantees.txt $(if $(DETAILS),-details)
-	$(call brief,known bugs; benchmark smoke test,$(call both,bin/quorate bugs,go test -vet=off -run '^$$' -bench '$(SMOKE)' -benchtime 0.5s ./bench))
-	@rm -rf out/check out/goals.txt
+ifdef BOTH
+	$(call brief,known bugs; benchmark smoke test,$(call both,bin/quorate bugs,$(smoke_test)))
+else
+	$(call brief,known bugs,bin/quorate bugs)
+	@echo 'check-spec: all pass. The guarantees, bounds and assumptions are in out/guarantees.txt.'
+endif
+
+check-impl: $(if $(BOTH),,build) ## Check the implementation: fresh and stored runs, and a smoke test of the benchmarks
+	@mkdir -p out && rm -rf out/check out/goals.txt
+ifndef BOTH
+	$(call brief,benchmark smoke test,$(smoke_test))
+endif
 	$(call brief,kraftd on the disks of models; interruptions,bin/tracegen sim -programs starts -check -all-met -seeds 1-4 -parallel 2 -out out/check/starts)
 	$(call brief,the core in each step of small models,TESTLEVEL=merge go test -vet=off -count=1 -short -v -run TestWalk ./traces/modelbased)
 	$(call brief,fresh runs of the core,bin/tracegen sim -check -seeds 1-40 -parallel 2 -shrink 0 -out out/check/core)
@@ -35,7 +53,9 @@ check: first-checker ## Check models, bugs, and fresh and stored runs, and smoke
 	$(call brief,time without service after faults,TESTLEVEL=quick go test -vet=off -count=1 -run '^TestTable' ./internal/simulation/outages)
 	$(call brief,recorded runs,bin/quorate trace check -hidden 0 traces/recorded)
 	$(call brief,recorded histories,bin/quorate history check traces/recorded)
-	@awk -f $(SCRIPTS)/last-screen.awk out/goals.txt out/guarantees.txt
+ifndef BOTH
+	@echo 'check-impl: all pass. Goals that the implementation reached:' && cat out/goals.txt
+endif
 
 # The specification is built first, so that its first verdict shows while the rest compiles.
 first-checker:

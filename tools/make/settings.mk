@@ -1,6 +1,7 @@
 # Variables and helpers that the Makefile and the other files here share.
 
 SCRIPTS := tools/make/scripts
+comma := ,
 # script is the command for a script, in any directory.
 script = sh $(call quoted,$(CURDIR)/$(SCRIPTS)/$(1).sh)
 # in_modules runs the command that follows it in each of some modules.
@@ -34,9 +35,9 @@ $(COMPILING): export GOGC ?= 800
 $(COMPILING): export GOMEMLIMIT ?= $(TOOLMEMORY)MiB
 
 # The groups of `make help`, which lists each target that has a ## comment.
-HELP := Daily: build check test bench trace prove lint demo clean help;
+HELP := Daily: build check check-spec check-impl test bench trace prove lint demo clean help;
 HELP += Before some commits: wrappers race api systems nearby;
-HELP += Longer checks: test-merge test-release check-deep covered simulate five walk crash soak chaos upgrade defects edits fuzz;
+HELP += Longer checks: test-merge test-release repeat check-deep deep-sample covered simulate five walk crash soak chaos upgrade defects edits fuzz;
 HELP += Checks that need other programs: interop kafka clients tla deploy distributed installed;
 HELP += Measurements and pictures: peers quorums figures pictures;
 HELP += Other builds: mpi dist;
