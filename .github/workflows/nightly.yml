@@ -14,7 +14,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix: # the parts of make check-deep
-        part: [deep-models, test-release, deep-simulation, deep-nodes, deep-interop, deep-suite, deep-kafka, fuzz]
+        part: [deep-models, test-release, repeat, deep-simulation, deep-nodes, deep-interop, deep-suite, deep-kafka, fuzz]
     steps:
       - uses: actions/checkout@v4
         with:

@@ -10,7 +10,7 @@ interop: ## Test files and nodes against Apache Kafka (needs Java and Maven)
 KAFKA ?= latest
 KAFKATIME ?= 1m
 kafka: ## Test Kafka's own Raft code (KAFKA=4.1.0,latest and KAFKATIME; needs a JDK and Maven)
-	go test -tags interop -count=1 -timeout 2h -v ./internal/kafkatest -kafka $(KAFKA) -kafka.time $(KAFKATIME)
+	go test -tags interop -count=1 -timeout 2h -v ./internal/kafkatest -kafka $(KAFKA) -kafka.time $(KAFKATIME) $(KAFKAFLAGS)
 
 # It needs helm, kubectl, kube-apiserver, etcd, prometheus and promtool in PATH (.ci/kubernetes). Real pods also need
 # root, kubelet, kube-controller-manager, kube-scheduler, coredns, containerd, runc and the CNI plug-ins.

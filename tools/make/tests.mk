@@ -1,6 +1,6 @@
 # How Go tests are run, and those beyond `make test`. CONTRIBUTING.md explains the levels.
 
-.PHONY: test-merge test-release wrappers race covered five crash walk fuzz edits nearby
+.PHONY: test-merge test-release repeat wrappers race covered five crash walk fuzz edits nearby
 
 # Many tests wait for processes and disks, so two packages per CPU are tested at once, if each has a GiB.
 JOBS ?= $(call least,2 * $(CPUS),($(MEMORY) + 1023) / 1024)
@@ -24,14 +24,22 @@ test-merge: ## Run the tests that the merge level adds to make test (PACKAGES=./
 test-release: ## Run the tests that the release level adds to those, for hours (PACKAGES)
 	@$(call added_by,release,go test -count=1 -v -timeout 4h -p=1)
 
+# The runs are each other's load: there are more of them at once than CPUs, within the memory.
+REPEATS ?= 10
+REPEATJOBS ?= $(call least,3 * $(CPUS),($(MEMORY) + 1023) / 1024)
+repeat: ## Repeat the tests that start processes or use the real clock, under load (REPEATS=10, PACKAGES, TESTLEVEL)
+	@go build -o bin/tools/ $(PLAN)
+	@GOMEMLIMIT=$(TESTLIMIT) GOGC=$(TESTGOGC) $(call script,repeat) $(REPEATS) $(REPEATJOBS) \
+		'$(if $(PACKAGES),./,$(filter-out $(WRAPPERS),$(TESTED)))' $(or $(PACKAGES),./...)
+
 wrappers: ## Test the modules that wrap cloud stores and the peers of benchmarks
 	@$(call in_modules,$(WRAPPERS)) env $(TEST) $(TESTFLAGS) ./...
 
 # Slow tests honour -short; check-deep runs them too. .ci/run replaces RACE, to compile the tests in advance.
 RACE = $(TEST) -race -short $(TESTFLAGS)
 race: export TESTLEVEL ?= merge
-race: ## Test the concurrent packages of every module with the race detector
-	@$(call script,race) '$(TESTED)' $(RACE)
+race: ## Test the concurrent packages of every module with the race detector (PACKAGES selects some)
+	@$(call script,race) '$(if $(PACKAGES),./,$(TESTED))' '$(or $(PACKAGES),./...)' $(RACE)
 
 covered: ## Check that prove -refine runs every branch of spec/kraft, or that a reason is listed
 	TESTLEVEL=merge go test -count=1 -v -run TestCoverage ./internal/proof/kraftproof
@@ -50,8 +58,8 @@ walk: ## Run the replica's model-based tests on larger models than make test
 	go test -count=1 -v -timeout 2h -run TestWalk ./traces/modelbased
 
 FUZZTIME ?= 60s
-fuzz: ## Run every fuzz target for FUZZTIME, continuing after failures
-	@$(call in_modules,$(MODULES)) $(call script,fuzz) "$(CURDIR)" $(FUZZTIME)
+fuzz: ## Run every fuzz target for FUZZTIME, continuing after failures (PACKAGES)
+	@$(call in_modules,$(if $(PACKAGES),./,$(MODULES))) $(call script,fuzz) "$(CURDIR)" $(FUZZTIME) $(or $(PACKAGES),./...)
 
 # Results are kept in out/edits, and a second run resumes from them.
 edits: ## Mutation-test the specification and the core (EDITFLAGS='-module election')

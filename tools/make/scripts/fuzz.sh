@@ -1,10 +1,11 @@
 #!/bin/sh
-# Usage: fuzz.sh ROOT DURATION
+# Usage: fuzz.sh ROOT DURATION PACKAGE...
 #
-# Runs each fuzz target of the current module, also after a failure. It prints directories relative to ROOT.
+# Runs each fuzz target of some packages in the current module, also after a failure. It prints directories relative to ROOT.
 root=$1
 duration=$2
-packages=$(go list -f '.{{slice .ImportPath (len .Module.Path)}}' ./...) || exit 1
+shift 2
+packages=$(go list -f '.{{slice .ImportPath (len .Module.Path)}}' "$@") || exit 1
 status=0
 for package in $packages; do
 	directory=$(pwd -P)${package#.}

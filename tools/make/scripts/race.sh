@@ -1,5 +1,5 @@
 #!/bin/sh
-# Usage: race.sh 'DIRECTORY...' [NAME=VALUE...] COMMAND...
+# Usage: race.sh 'DIRECTORY...' 'PACKAGE...' [NAME=VALUE...] COMMAND...
 #
 # Runs a command on the concurrent packages of each Go module. A package that cannot be loaded is a failure.
 
@@ -12,7 +12,7 @@ is_concurrent() {
 }
 
 run_in_module() {
-	all=$(go list -f '.{{slice .ImportPath (len .Module.Path)}}' ./...) || return 1
+	all=$(go list -f '.{{slice .ImportPath (len .Module.Path)}}' $patterns) || return 1
 	packages=
 	for package in $all; do
 		if is_concurrent "$package"; then
@@ -29,7 +29,8 @@ if [ "$(go env CGO_ENABLED)" != 1 ]; then
 	exit 0
 fi
 modules=$1
-shift
+patterns=$2
+shift 2
 status=0
 for module in $modules; do
 	(cd "$module" && run_in_module "$@") || status=1

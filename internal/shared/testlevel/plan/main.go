@@ -2,10 +2,12 @@
 //
 //	plan cpus
 //	plan merge|release [FLAG...] PACKAGE...
+//	plan timed [FLAG...] PACKAGE...
 //
 // The first form prints the number of CPUs that Go may use, which follows the limit of a container. The second takes arguments
 // of go list. It prints those of go test for the tests that the level adds or extends, or nothing if there are none. So a
-// level can run after the one below it without repeating that.
+// level can run after the one below it without repeating that. The third prints a line for each package with tests that start
+// processes or use the real clock: its import path, and the pattern of those tests.
 package main
 
 import (
@@ -24,41 +26,83 @@ func main() {
 	switch args := os.Args[1:]; {
 	case len(args) == 1 && args[0] == "cpus":
 		fmt.Println(runtime.GOMAXPROCS(0))
+	case len(args) > 1 && args[0] == "timed":
+		if err := printTimed(args[1:]); err != nil {
+			log.Fatal("plan: ", err)
+		}
 	case len(args) > 1 && markers[args[0]] != nil:
 		if err := printSelection(args[0], args[1:]); err != nil {
 			log.Fatal("plan: ", err)
 		}
 	default:
-		log.Fatal("usage: plan cpus, or plan merge|release [FLAG...] PACKAGE...")
+		log.Fatal("usage: plan cpus, or plan merge|release|timed [FLAG...] PACKAGE...")
 	}
 }
 
-func printSelection(level string, listArgs []string) error {
+// testPackage is a package with the paths of its test files.
+type testPackage struct {
+	path  string
+	files []string
+}
+
+func listPackages(listArgs []string) (all []testPackage, err error) {
 	const format = "{{.ImportPath}}\t{{.Dir}}{{range .TestGoFiles}}\t{{.}}{{end}}{{range .XTestGoFiles}}\t{{.}}{{end}}"
 	list := exec.Command("go", append([]string{"list", "-f", format}, listArgs...)...)
 	list.Stderr = os.Stderr
 	out, err := list.Output()
 	if err != nil {
-		return fmt.Errorf("go list: %w", err)
+		return nil, fmt.Errorf("go list: %w", err)
 	}
-	var tests, packages []string
 	for line := range strings.Lines(string(out)) {
 		fields := strings.Split(strings.TrimSpace(line), "\t")
-		name, dir, files := fields[0], fields[1], fields[2:]
+		path, dir, files := fields[0], fields[1], fields[2:]
 		for i := range files {
 			files[i] = filepath.Join(dir, files[i])
 		}
-		found, err := testsOf(level, files)
+		all = append(all, testPackage{path, files})
+	}
+	return all, nil
+}
+
+func printSelection(level string, listArgs []string) error {
+	all, err := listPackages(listArgs)
+	if err != nil {
+		return err
+	}
+	var tests, packages []string
+	for _, p := range all {
+		found, err := testsOf(level, p.files)
 		if err != nil {
 			return err
 		}
 		if len(found) > 0 {
-			tests, packages = append(tests, found...), append(packages, name)
+			tests, packages = append(tests, found...), append(packages, p.path)
 		}
 	}
 	if len(tests) > 0 {
-		slices.Sort(tests)
-		fmt.Printf("-run ^(%s)$ %s\n", strings.Join(slices.Compact(tests), "|"), strings.Join(packages, " "))
+		fmt.Println("-run", patternOf(tests), strings.Join(packages, " "))
 	}
 	return nil
+}
+
+func printTimed(listArgs []string) error {
+	all, err := listPackages(listArgs)
+	if err != nil {
+		return err
+	}
+	for _, p := range all {
+		tests, err := timedTests(p.files)
+		if err != nil {
+			return err
+		}
+		if len(tests) > 0 {
+			fmt.Println(p.path, patternOf(tests))
+		}
+	}
+	return nil
+}
+
+// patternOf returns the value of the flag -run that selects some tests.
+func patternOf(tests []string) string {
+	return "^(" + strings.Join(slices.Compact(slices.Sorted(slices.Values(tests))), "|") + ")$"
 }

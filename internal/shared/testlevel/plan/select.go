@@ -15,20 +15,58 @@ var markers = map[string][]string{
 	"release": {"testlevel.Release", "testlevel.Pick", "testlevel.Current", "interrupt.Each"},
 }
 
+var (
+	// systemMarkers are the names with which a test starts a process or opens a socket.
+	systemMarkers = []string{
+		"exec.Command", "exec.CommandContext", "launch.Start", "launch.StartLogged", "launch.StartTest",
+		"net.Listen", "loopback.Addr", "loopback.Hold", "httptest.NewServer", "httptest.NewTLSServer",
+	}
+	// clockMarkers are those with which it waits for a clock. That clock is virtual if it also uses virtualMarkers.
+	clockMarkers = []string{
+		"time.Sleep", "time.After", "time.AfterFunc", "time.NewTimer", "time.NewTicker", "context.WithTimeout",
+		"require.Eventually", "require.EventuallyWithT", "require.Never", "assert.Eventually", "assert.Never",
+	}
+	virtualMarkers = []string{"synctest.Test", "simhost.NewWorld"}
+)
+
 // testsOf returns the tests in the files of a package that use a marker of a level.
-func testsOf(level string, files []string) (tests []string, err error) {
+func testsOf(level string, files []string) ([]string, error) {
 	names, err := usersOf(level, files)
+	return onlyTests(names), err
+}
+
+// timedTests returns the tests in the files of a package that start processes, open sockets or use the real clock.
+func timedTests(files []string) ([]string, error) {
+	users, err := parseUsage(files)
+	if err != nil {
+		return nil, err
+	}
+	delete(users, "_") // it would connect unrelated declarations
+	system := users.reach(systemMarkers)
+	if slices.Contains(system, "TestMain") { // it prepares a program for all tests
+		return onlyTests(users.reach([]string{"testing.T"})), nil
+	}
+	virtual := users.reach(virtualMarkers)
+	realClock := slices.DeleteFunc(users.reach(clockMarkers), func(name string) bool { return slices.Contains(virtual, name) })
+	return onlyTests(append(system, realClock...)), nil
+}
+
+func onlyTests(names []string) (tests []string) {
 	for _, name := range names {
-		if strings.HasPrefix(name, "Test") || strings.HasPrefix(name, "Fuzz") {
+		if strings.HasPrefix(name, "Test") && name != "TestMain" || strings.HasPrefix(name, "Fuzz") {
 			tests = append(tests, name)
 		}
 	}
-	return tests, err
+	return tests
 }
 
-// usersOf returns the declarations in some files that use a marker of a level, directly or through each other. It compares only
-// names, so it may return too many.
+// usersOf returns the declarations in some files that use a marker of a level.
 func usersOf(level string, files []string) ([]string, error) {
+	users, err := parseUsage(files)
+	return users.reach(markers[level]), err
+}
+
+func parseUsage(files []string) (usage, error) {
 	users := usage{}
 	for _, name := range files {
 		file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.SkipObjectResolution)
@@ -37,15 +75,21 @@ func usersOf(level string, files []string) ([]string, error) {
 		}
 		users.addFile(file)
 	}
-	reached := slices.Clone(markers[level])
+	return users, nil
+}
+
+// reach returns the declarations that use any of some names, directly or through each other. It compares only names, so it may
+// return too many.
+func (u usage) reach(names []string) []string {
+	reached := slices.Clone(names)
 	for i := 0; i < len(reached); i++ {
-		for _, user := range users[reached[i]] {
+		for _, user := range u[reached[i]] {
 			if !slices.Contains(reached, user) {
 				reached = append(reached, user)
 			}
 		}
 	}
-	return reached[len(markers[level]):], nil
+	return reached[len(names):]
 }
 
 // usage maps a name to the top-level declarations that use it.

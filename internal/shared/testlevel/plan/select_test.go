@@ -39,6 +39,32 @@ func TestSelection(t *testing.T) {
 	}
 }
 
+const timedSample = `package p
+
+func serve()                { net.Listen("tcp", "") }
+func simulate()             { synctest.Test(nil, nil) }
+
+func TestPure(t *testing.T)    { t.Log("time.Sleep") }
+func TestProcess(t *testing.T) { launch.StartTest(t, nil) }
+func TestSocket(t *testing.T)  { serve(); simulate() }
+func TestClock(t *testing.T)   { time.Sleep(1) }
+func TestVirtual(t *testing.T) { simulate(); time.Sleep(1) }
+`
+
+func TestTimedSelection(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "p_test.go")
+	require.NoError(t, os.WriteFile(file, []byte(timedSample), 0o600))
+	found, err := timedTests([]string{file})
+	require.NoError(t, err)
+	require.Equal(t, "^(TestClock|TestProcess|TestSocket)$", patternOf(found))
+
+	const main = `func TestMain(m *testing.M) { exec.Command("go", "build") }`
+	require.NoError(t, os.WriteFile(file, []byte(timedSample+main), 0o600))
+	found, err = timedTests([]string{file})
+	require.NoError(t, err)
+	require.Equal(t, "^(TestClock|TestProcess|TestPure|TestSocket|TestVirtual)$", patternOf(found))
+}
+
 // Only test files are searched, so a library's function that asks for the level has to be a marker itself.
 func TestLibrariesThatAskAreMarkers(t *testing.T) {
 	libraries := importersOfTestlevel(t)
