@@ -26,7 +26,8 @@ func distantCluster(t *testing.T, adjust func(*Config)) *cluster {
 		voters, proxies = append(voters, Voter{ID: id + 1, Addr: l.Addr().String()}), append(proxies, l)
 	}
 	c := newCluster(t, 3, true, func(cfg *Config) {
-		cfg.Voters, cfg.Core.ElectionTimeout, cfg.Core.FetchTimeout = voters, 300, 1000
+		cfg.Voters = voters
+		cfg.Core = core.Config{} // with shorter timeouts than the defaults, the delayed votes of a busy machine all come too late
 		adjust(cfg)
 	})
 	for i, l := range proxies {
@@ -37,6 +38,7 @@ func distantCluster(t *testing.T, adjust func(*Config)) *cluster {
 
 // Distant voters park several fetches, unless one end does not support that, and all get the same log.
 func TestPipelining(t *testing.T) {
+	t.Parallel() // its cases are not, since their writers would starve each other
 	ca := newAuthority(t, "ca")
 	for name, adjust := range map[string]func(*Config){
 		"tcp":   func(*Config) {},
@@ -45,7 +47,6 @@ func TestPipelining(t *testing.T) {
 		"off":   func(cfg *Config) { cfg.DisablePipelining = true },
 	} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
 			c := distantCluster(t, adjust)
 			write := func() {
 				var writers sync.WaitGroup

@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/impl/node/internal/peers"
 	"github.com/quorate/quorate/impl/node/loopback"
 	"github.com/quorate/quorate/impl/wire"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -25,10 +26,14 @@ import (
 // requireTrouble waits until the node's Trouble contains the given texts.
 func requireTrouble(t *testing.T, n *Node, texts ...string) {
 	t.Helper()
-	require.Eventually(t, func() bool { return n.Trouble() != "" }, time.Minute, time.Millisecond)
-	for _, text := range texts {
-		require.Contains(t, n.Trouble(), text)
-	}
+	// A node may first report another trouble, such as a peer that has not started yet.
+	require.EventuallyWithT(t, func(t *assert.CollectT) {
+		trouble := n.Trouble()
+		assert.NotEmpty(t, trouble)
+		for _, text := range texts {
+			assert.Contains(t, trouble, text)
+		}
+	}, time.Minute, time.Millisecond)
 }
 
 // One of three nodes has a different cluster id. It reports both ids, and the other two elect a leader.
