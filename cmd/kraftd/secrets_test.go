@@ -71,6 +71,7 @@ func TestSecretsAreNotPrinted(t *testing.T) {
 	rs, err := admin.AlterBrokerConfigs(t.Context(), []kadm.AlterConfig{{Op: kadm.AppendConfig, Name: "ssl.keystore.password", Value: value(secret)}})
 	said["IncrementalAlterConfigs"] = fmt.Sprint(rs, err)
 
+	require.Eventually(t, func() bool { return strings.HasSuffix(node.Out.String(), "\n") }, time.Minute, time.Millisecond)
 	http1 := regexp.MustCompile(`metrics (\S+)`).FindStringSubmatch(node.Out.String())
 	require.NotNil(t, http1)
 	for _, path := range []string{"/metrics", "/healthz", "/readyz", "/trace"} {

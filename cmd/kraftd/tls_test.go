@@ -75,6 +75,7 @@ func TestQuorumTLS(t *testing.T) {
 	require.Contains(t, errs, "GSSAPI (Kerberos")
 	require.NoError(t, p.Process.Signal(syscall.SIGTERM))
 	require.NoError(t, p.Wait())
-	require.Contains(t, p.Err.String(), `msg="TLS: new certificate" subject="CN=node,O=Quorate"`)
-	require.Contains(t, p.Err.String(), "the listener requires TLS")
+	for _, text := range []string{`msg="TLS: new certificate" subject="CN=node,O=Quorate"`, "the listener requires TLS"} {
+		require.Eventually(t, func() bool { return strings.Contains(p.Err.String(), text) }, time.Minute, time.Millisecond, text)
+	}
 }

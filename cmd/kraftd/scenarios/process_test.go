@@ -2,6 +2,7 @@ package scenarios
 
 import (
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
@@ -18,10 +19,14 @@ type process struct {
 	t *testing.T
 }
 
-// launch starts kraftd with the node's configuration.
+// launch starts kraftd with the node's configuration. Its output goes to a file, which has each line as soon as the node has
+// written it. The copy of a pipe could lag behind the effects that a test waits for.
 func (p *nodeDirs) launch() *process {
 	p.t.Helper()
-	return &process{launch.StartTest(p.t, exec.Command(kraftd, "start", "-config", p.config())), p.t}
+	started, err := launch.StartLogged(exec.Command(kraftd, "start", "-config", p.config()), filepath.Join(p.t.TempDir(), "output"))
+	require.NoError(p.t, err)
+	started.KillAfter(p.t)
+	return &process{started, p.t}
 }
 
 // starts launches a node, and waits until it serves.
@@ -30,7 +35,7 @@ func (p *nodeDirs) starts() *process {
 	n := p.launch()
 	eventually(p.t, "the node serves", func() bool {
 		n.runs()
-		return strings.Contains(n.Out.String(), " serves ")
+		return strings.Contains(n.Output(), " serves ")
 	})
 	return n
 }
@@ -40,7 +45,7 @@ func (n *process) stop() {
 	n.t.Helper()
 	require.NoError(n.t, n.Cmd.Process.Signal(syscall.SIGTERM))
 	n.ends()
-	require.Zero(n.t, n.ProcessState.ExitCode(), n.Err.String())
+	require.Zero(n.t, n.ProcessState.ExitCode(), n.Output())
 }
 
 // ends waits for the node to exit.

@@ -64,8 +64,8 @@ var _ = add(42, "meta.properties that cannot be read: no start in the metadata d
 		p.write("d0/meta.properties", good)
 		p.write("d1/meta.properties", c.content)
 		n := p.starts()
-		require.Contains(t, n.Err.String(), "a log directory is offline")
-		require.Contains(t, n.Err.String(), p.dir(1))
+		require.Contains(t, n.Output(), "a log directory is offline")
+		require.Contains(t, n.Output(), p.dir(1))
 		n.stop()
 		require.Equal(t, c.content, p.read("d1/meta.properties"))
 	}
