@@ -24,12 +24,11 @@ test-merge: ## Run the tests that the merge level adds to make test (PACKAGES=./
 test-release: ## Run the tests that the release level adds to those, for hours (PACKAGES)
 	@$(call added_by,release,go test -count=1 -v -timeout 4h -p=1)
 
-# The runs are each other's load: there are more of them at once than CPUs, within the memory.
+# The runs are each other's load: JOBS of them run at once.
 REPEATS ?= 10
-REPEATJOBS ?= $(call least,3 * $(CPUS),($(MEMORY) + 1023) / 1024)
 repeat: ## Repeat the tests that start processes or use the real clock, under load (REPEATS=10, PACKAGES, TESTLEVEL)
 	@go build -o bin/tools/ $(PLAN)
-	@GOMEMLIMIT=$(TESTLIMIT) GOGC=$(TESTGOGC) $(call script,repeat) $(REPEATS) $(REPEATJOBS) \
+	@GOMEMLIMIT=$(TESTLIMIT) GOGC=$(TESTGOGC) $(call script,repeat) $(REPEATS) $(JOBS) \
 		'$(if $(PACKAGES),./,$(filter-out $(WRAPPERS),$(TESTED)))' $(or $(PACKAGES),./...)
 
 wrappers: ## Test the modules that wrap cloud stores and the peers of benchmarks
