@@ -218,7 +218,6 @@ func TestStallsAreReported(t *testing.T) {
 }
 
 func TestRetentionBoundsTheDirectory(t *testing.T) {
-	t.Parallel()
 	const retention = 4 << 20
 	for name, policy := range map[string]snapshot.Policy{
 		"frequent snapshots": {MaxBytes: retention / 4}, "rare snapshots": {MaxBytes: 1 << 30}, "hourly snapshots": {MaxIntervalMs: 3_600_000},

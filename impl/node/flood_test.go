@@ -56,7 +56,6 @@ func TestFreshConnections(t *testing.T) {
 
 // Unfinished requests hold a bounded amount of memory, and lose it to other requests.
 func TestRequestBudget(t *testing.T) {
-	t.Parallel()
 	const admitted, flood = 2, 10
 	n := limitedNode(t, func(l *server.Limits) {
 		l.Requests, l.Contended, l.Frame = admitted*wire.MaxRequest, 100*time.Millisecond, time.Hour
@@ -81,7 +80,6 @@ func TestRequestBudget(t *testing.T) {
 // Observers that fetch the same records share them, so that together they may have more unread than the limit. A
 // response that would use much of the limit is made smaller.
 func TestManyObservers(t *testing.T) {
-	t.Parallel()
 	const observers, batches, size = 12, 3, 4 << 20
 	n := limitedNode(t, func(l *server.Limits) { l.Unsent = 2 * size })
 	var first int64

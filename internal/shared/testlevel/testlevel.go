@@ -91,6 +91,9 @@ func MostlyWaits() {
 	const perCPU, most = 4, 8 // eight tests with their processes fit into the GiB that make test allows a package
 	cpus := runtime.GOMAXPROCS(0)
 	tests := max(cpus, min(perCPU*cpus, most))
+	if raceDetector { // the tests then mostly compute, and would starve each other's nodes
+		tests = 1
+	}
 	if err := flag.Set("test.parallel", strconv.Itoa(tests)); err != nil {
 		panic(err)
 	}
