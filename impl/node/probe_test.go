@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/impl/node/internal/peers"
 	"github.com/quorate/quorate/impl/node/loopback"
 	"github.com/quorate/quorate/impl/wire"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -25,14 +26,19 @@ import (
 // requireTrouble waits until the node's Trouble contains the given texts.
 func requireTrouble(t *testing.T, n *Node, texts ...string) {
 	t.Helper()
-	require.Eventually(t, func() bool { return n.Trouble() != "" }, time.Minute, time.Millisecond)
-	for _, text := range texts {
-		require.Contains(t, n.Trouble(), text)
-	}
+	// A node may first report another trouble, such as a peer that has not started yet.
+	require.EventuallyWithT(t, func(t *assert.CollectT) {
+		trouble := n.Trouble()
+		assert.NotEmpty(t, trouble)
+		for _, text := range texts {
+			assert.Contains(t, trouble, text)
+		}
+	}, time.Minute, time.Millisecond)
 }
 
 // One of three nodes has a different cluster id. It reports both ids, and the other two elect a leader.
 func TestOtherCluster(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3, false, func(cfg *Config) {
 		if cfg.ID == 3 {
 			cfg.ClusterID, cfg.Properties = "tset", "d/meta.properties"
@@ -60,6 +66,7 @@ func TestOtherCluster(t *testing.T) {
 
 // A follower whose leader has failed still names that leader, and reports unresponsive peers until one responds.
 func TestNoPeerResponds(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 2, false, nil)
 	c.append("a")
 	leader := c.leader()
@@ -74,6 +81,7 @@ func TestNoPeerResponds(t *testing.T) {
 
 // All voters restart at new addresses, while the log has their old addresses.
 func TestAllVotersMoved(t *testing.T) {
+	t.Parallel()
 	c := newDynamicCluster(t, 3)
 	for i := range c.nodes {
 		c.start(i)
@@ -104,6 +112,7 @@ func TestAllVotersMoved(t *testing.T) {
 
 // A node with a voter's id but a different disk is not that voter, at any address.
 func TestOtherDisk(t *testing.T) {
+	t.Parallel()
 	c := newDynamicCluster(t, 2)
 	require.NoError(t, os.RemoveAll(c.path(0)))
 	c.writeZero(2)
@@ -175,6 +184,7 @@ func TestTrouble(t *testing.T) {
 
 // Nodes report the TLS or authorization problem that prevents them from voting.
 func TestSecurityTrouble(t *testing.T) {
+	t.Parallel()
 	a := newAuthority(t, "a")
 	for name, c := range map[string]struct {
 		first, second *TLS
