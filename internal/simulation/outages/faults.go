@@ -95,7 +95,11 @@ var (
 	restarted = inTurn(stopped, pause(time.Second), started)
 )
 
-func stopped(r *run, m *member) { r.Stop(m) }
+// stopped returns when an operator who polls would see that the process has ended.
+func stopped(r *run, m *member) {
+	r.Go(func() { r.Stop(m) })
+	r.await("the node stops", m.Process.Dead)
+}
 
 func started(r *run, m *member) { r.Launch(m) }
 

@@ -97,12 +97,12 @@ func runSeed(t *testing.T, s Scenario, seed uint64) Measures {
 		log = os.Stdout
 	}
 	measures, run := s.perform(simcluster.Config{Seed: seed, Log: log, Record: seed == *firstSeed})
+	if run.Record {
+		require.NoError(t, programs.Validate(run, t.TempDir(), s.isKraftd))
+	}
 	require.Nil(t, run.Failure, "seed %d", seed)
 	require.False(t, run.HasKnownEnd, "seed %d has no figures: %v", seed, run.Counts)
 	fmt.Fprintln(log, "seed", seed, measures)
-	if run.Record {
-		require.NoError(t, programs.CheckRecording(run, t.TempDir()), "seed %d", seed)
-	}
 	return measures
 }
 

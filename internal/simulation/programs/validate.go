@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/internal/simulation/decisions"
 	"github.com/quorate/quorate/internal/simulation/exchange"
 	"github.com/quorate/quorate/internal/simulation/simcluster"
@@ -28,16 +29,10 @@ const ValidatedEvents = "checked: trace event"
 
 // validate writes a run's files, and applies the checks that need the whole run. It sets the run's failure.
 func (job Job) validate(run *simcluster.Cluster, p program) error {
-	err := export(job.Dir, run.World.Shared, simhost.SharedDir)
-	var dirs []string
-	for _, n := range run.Nodes {
-		dir := filepath.Join(job.Dir, fmt.Sprint("data-", n.ID))
-		needed := isKraftd(job.Program) && !run.KeepsDamage(n) || run.Failure != nil
-		if needed && fs.Exists(n.Computer.Disk(), simcluster.DataDir) {
-			err = errors.Join(err, n.DropUnreadSegments())
-			dirs, err = append(dirs, dir), errors.Join(err, export(dir, n.Computer.Disk(), simcluster.DataDir))
-		}
-	}
+	dirs, err := exportNodes(run, job.Dir, func(n *simcluster.Node) bool {
+		return isKraftd(job.Program) && !run.KeepsDamage(n) || run.Failure != nil
+	})
+	err = errors.Join(err, export(job.Dir, run.World.Shared, simhost.SharedDir))
 	if err != nil || run.HasKnownEnd {
 		return err
 	}
@@ -66,15 +61,38 @@ func (job Job) validate(run *simcluster.Cluster, p program) error {
 	return nil
 }
 
-// CheckRecording validates the recording of a run that has one era, in a directory of the real disk.
-func CheckRecording(run *simcluster.Cluster, dir string) error {
+// Validate checks the recording of a scripted run that has one era, and for kraftd its metadata logs too. It writes their
+// files to a directory of the real disk, and sets the run's failure.
+func Validate(run *simcluster.Cluster, dir string, isKraftd bool) error {
 	if err := export(dir, run.World.Shared, simhost.SharedDir); err != nil {
 		return err
 	}
-	if f := checkRecording(filepath.Join(dir, simcluster.TraceDir(0)), traces.Options{}, false, run.Counts); f != nil {
-		return f
+	recording := filepath.Join(dir, simcluster.TraceDir(0))
+	run.Failure = joinFailures(run.Failure, checkRecording(recording, traces.Options{}, run.Failure != nil, run.Counts))
+	if run.Failure != nil || !isKraftd {
+		return nil
 	}
-	return nil
+	dirs, err := exportNodes(run, dir, hasLog)
+	if err == nil {
+		run.Failure = checkMetadata(dirs, run.Counts)
+	}
+	return err
+}
+
+func hasLog(n *simcluster.Node) bool {
+	return fs.Exists(n.Computer.Disk(), path.Join(simcluster.DataDir, metadata.LogDir))
+}
+
+// exportNodes copies the directories of some nodes to the real disk, and returns their paths.
+func exportNodes(run *simcluster.Cluster, to string, isNeeded func(*simcluster.Node) bool) (dirs []string, err error) {
+	for _, n := range run.Nodes {
+		dir := filepath.Join(to, fmt.Sprint("data-", n.ID))
+		if isNeeded(n) && fs.Exists(n.Computer.Disk(), simcluster.DataDir) {
+			err = errors.Join(err, n.DropUnreadSegments())
+			dirs, err = append(dirs, dir), errors.Join(err, export(dir, n.Computer.Disk(), simcluster.DataDir))
+		}
+	}
+	return dirs, err
 }
 
 // joinFailures adds the result of a check to that of a run. Both may be nil.

@@ -9,8 +9,6 @@ import (
 
 	"github.com/quorate/quorate/internal/simulation/simcluster"
 	"github.com/quorate/quorate/internal/simulation/simcluster/volumes"
-	"github.com/quorate/quorate/internal/simulation/simhost"
-	"github.com/quorate/quorate/traces"
 )
 
 // Volumes is kraftd and embedded nodes whose directories are emptied, unmounted and exchanged. It runs only if it is named.
@@ -26,10 +24,9 @@ func (job Job) performVolumes() (Result, error) {
 		debug.SetGCPercent(400)
 	}
 	run := volumes.Run(simcluster.Config{Seed: job.Seed, Schedule: job.Schedule, Voters: job.Voters, Production: true, Log: os.Stdout})
-	err := export(job.Dir, run.World.Shared, simhost.SharedDir)
-	if run.Record && !run.HasKnownEnd && err == nil {
-		dir := filepath.Join(job.Dir, simcluster.TraceDir(0))
-		run.Failure = joinFailures(run.Failure, checkRecording(dir, traces.Options{}, run.Failure != nil, run.Counts))
+	var err error
+	if run.Record && !run.HasKnownEnd {
+		err = Validate(run, job.Dir, volumes.IsKraftd(job.Seed))
 		run.Counts[validatedRuns]++
 	}
 	if run.Failure != nil {

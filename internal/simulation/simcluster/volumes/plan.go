@@ -110,9 +110,15 @@ func (p plan) String() string {
 		p.name, p.voters, p.autoJoin, p.checkEvery, p.election.Seconds(), p.changes)
 }
 
-// drawPlan draws the number of voters too if that is 0. Seeds take the modes in turn.
+// modeOf takes the modes in turn.
+func modeOf(seed uint64) mode { return modes[seed%uint64(len(modes))] }
+
+// IsKraftd reports whether a seed runs kraftd.
+func IsKraftd(seed uint64) bool { return !modeOf(seed).library }
+
+// drawPlan draws the number of voters too if that is 0.
 func drawPlan(seed uint64, voters int) plan {
-	r, m := simcluster.NewRandom(seed).Fork(), modes[seed%uint64(len(modes))]
+	r, m := simcluster.NewRandom(seed).Fork(), modeOf(seed)
 	for {
 		p := m.drawPlan(r, voters)
 		if p.limit() == noLimit {
