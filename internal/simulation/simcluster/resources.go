@@ -20,6 +20,8 @@ const leakUnits = 15
 const (
 	spareFiles               = 6
 	ownDialed, dialedPerNode = 6, 4
+	// pooledConns is the number of idle connections that a node keeps for forwarded calls. The bound does not allow for them.
+	pooledConns = 32
 	// nodeGoroutines counts those of package node and its supervisor, the recorder's, and the program's first.
 	nodeGoroutines = 17
 	// A listener has one for the supervisor and one for the server. A connection has a reader and a writer.
@@ -39,12 +41,16 @@ func (c *Cluster) excess(n *Node, programGoroutines, attempts int) error {
 	parts := countFunc(names, isPartlyReceived)
 	conns, nodes := u.Dialed+u.Accepted, max(len(c.Nodes), len(n.Peers))
 	ownGoroutines := nodeGoroutines + programGoroutines
+	dialed := "connections that it has opened"
+	if surplus := u.Dialed - ownDialed - dialedPerNode*nodes; c.traffic != nil && c.traffic.entrance == n.ID && surplus <= pooledConns {
+		dialed += " for steady callers"
+	}
 	for _, r := range []struct {
 		what      string
 		has, most int
 	}{
 		{"open files", len(u.Files), segments + spareFiles},
-		{"connections that it has opened", u.Dialed, ownDialed + dialedPerNode*nodes},
+		{dialed, u.Dialed, ownDialed + dialedPerNode*nodes},
 		{"connections that their clients have closed", u.HalfClosed, 0},
 		{"goroutines", u.Goroutines, ownGoroutines + attempts*nodes + goroutinesPerSocket*(conns+u.Listeners)},
 		{"timers", u.Timers, u.Goroutines + conns + attempts*nodes},
