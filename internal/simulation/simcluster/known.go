@@ -25,7 +25,7 @@ var KnownFaults = []KnownFault{
 	{Name: "failed-open-still-runs", Kind: "broken", Sign: "after a failed Open", Program: "disk", Seed: 77},
 	{Name: "calls-outlive-close", Kind: "broken", Sign: "for a caller, although Close has returned", Program: "disk", Seed: 248},
 	{Name: "view-never-released", Kind: "broken", Sign: "has not called the function that Snapshot returned", Program: "memory", Seed: 100},
-	{Name: "session-never-opens", Kind: "starved", Sign: "each has timed out since its start", Program: "disk", Seed: 239},
+	{Name: "session-never-opens", Kind: "starved", Sign: "each has timed out since its start", Program: "memory", Seed: 128584},
 	{Name: "idle-connections-stay", Kind: "leak", Sign: "that it has opened for steady callers", Program: "memory", Seed: 128725},
 	{Name: "no-batches", Kind: "slow", Sign: "commands in each transaction", Program: "disk", Seed: 74},
 	{Name: "second-listener-unnamed", Kind: "rejected", Sign: "names only one of its two listeners", Program: "kraftd", Seed: 3},
