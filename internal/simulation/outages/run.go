@@ -83,7 +83,7 @@ func (r *run) form() {
 		r.kraftd, r.Environ = controllers.NewDriver(r.Cluster), []string{"CLUSTER_ID=" + clusterID}
 		r.callers.Service = r.kraftd
 	} else {
-		settings := embedded.Settings{Timeouts: r.timeouts, Concurrent: r.hasReports}
+		settings := embedded.Settings{Timeouts: r.timeouts, Concurrent: r.hasReports, Drains: true}
 		r.library = &embedded.Program{Workload: embedded.Checksums(embedded.InMemory), Settings: settings}
 		r.library.Attach(r.Cluster)
 		r.callers.Service = r.library

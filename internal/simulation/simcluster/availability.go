@@ -35,11 +35,14 @@ type situation struct {
 	// majority lists healthy voters that all reach each other. It is nil if nothing is promised.
 	majority []*Node
 	// faults lists the links with a fault. A computer with one has a link to itself.
-	faults     [][2]*Node
+	faults [][2]*Node
+	// lacksNames is set if the name server fails a voter of the majority.
 	lacksNames bool
 }
 
-var nameFaults = []simhost.Fault{simhost.NoNames, simhost.FailingNames, simhost.SlowNames}
+func (n *Node) lacksNames() bool {
+	return n.Computer.Had(0, simhost.NoNames, simhost.FailingNames, simhost.SlowNames)
+}
 
 // Setback notes an event after which the cluster may need an election, although its voters are healthy.
 func (c *Cluster) Setback() { c.setbacks++ }
@@ -57,10 +60,8 @@ func (c *Cluster) situation() situation {
 	}
 	partners := make([]uint, len(s.voters)) // of each healthy voter, as bits
 	for i, n := range s.voters {
-		lacksNames := n.Computer.Had(0, nameFaults...)
-		s.lacksNames = s.lacksNames || lacksNames
 		isImpaired := n.Computer.IsOff() || n.Computer.Blocks() || n.Computer.Had(0, simhost.FailingDisk) || n.damaged
-		isHealthy := c.isSettledVoter(n) && n.isServing() && !isImpaired && (n.hasHadNames || !lacksNames)
+		isHealthy := c.isSettledVoter(n) && n.isServing() && !isImpaired && (n.hasHadNames || !n.lacksNames())
 		for j, other := range s.voters {
 			switch {
 			case i == j && isImpaired, i != j && !n.Computer.Reaches(other.Computer):
@@ -73,7 +74,7 @@ func (c *Cluster) situation() situation {
 	largest := largestMajority(partners)
 	for i, n := range s.voters {
 		if largest>>i&1 == 1 {
-			s.majority = append(s.majority, n)
+			s.majority, s.lacksNames = append(s.majority, n), s.lacksNames || n.lacksNames()
 		}
 	}
 	return s
@@ -116,10 +117,10 @@ type period struct {
 	began     time.Duration
 	// grewAt is when the majority last gained a voter, and servedAt when a write of this period has last succeeded, or 0.
 	grewAt, servedAt time.Duration
-	// followsExit is set if the period began with the exit of one of three voters, in a cluster without any other fault.
-	followsExit bool
+	// exit names the voter whose exit began the period, if that was one of three in a cluster without any other fault.
+	exit string
 	// hasLackedNames is set if a name server has failed during the wait.
-	hasLackedNames, isReported bool
+	hasLackedNames bool
 }
 
 // watchOutages checks the outages until stopped is set.
@@ -128,7 +129,7 @@ func (c *Cluster) watchOutages(stopped *bool) {
 	for turn := 0; !*stopped; turn++ {
 		s := c.situation()
 		if !s.isNoWorseThan(p.situation) {
-			p = &period{began: c.Now(), followsExit: c.isOnlyAnExit(p, s), hasLackedNames: p.hasLackedNames}
+			p = &period{began: c.Now(), exit: c.onlyExit(p, s), hasLackedNames: p.hasLackedNames}
 		}
 		if len(s.majority) > len(p.majority) {
 			p.grewAt = c.Now()
@@ -148,12 +149,20 @@ func (c *Cluster) watchOutages(stopped *bool) {
 	}
 }
 
-// isOnlyAnExit reports whether a process has ended, and nothing else has recently disturbed three voters. The others
-// need no timeout to notice that. Five voters may split the vote.
-func (c *Cluster) isOnlyAnExit(before *period, now situation) bool {
+// onlyExit names the voter whose process has ended, if nothing else has recently disturbed three voters, and otherwise
+// returns "". The others need no timeout to notice that. Five voters may split the vote.
+func (c *Cluster) onlyExit(before *period, now situation) string {
 	isWhole := func(s situation) bool { return len(s.voters) == 3 && s.faults == nil && !s.lacksNames }
 	wasServing := len(before.majority) == 3 && before.servedAt > 0 && c.Now()-before.grewAt > c.Unit
-	return wasServing && isWhole(before.situation) && isWhole(now) && now.setbacks == before.setbacks+1 && len(now.majority) == 2
+	gone := without(before.majority, now.majority)
+	isOneExit := now.setbacks == before.setbacks+1 && len(gone) == 1
+	if !wasServing || !isOneExit || !isWhole(before.situation) || !isWhole(now) {
+		return ""
+	}
+	if _, leader := gone[0].Election(); leader == gone[0].ID {
+		return "the leader"
+	}
+	return "a follower"
 }
 
 func (c *Cluster) tryWrite(p *period, at *Node) {
@@ -176,8 +185,8 @@ func (c *Cluster) checkOutage(p *period) {
 	switch {
 	case c.DelaysGoroutines && p.began < c.Duration:
 		bound += c.Unit
-	case p.followsExit && p.servedAt == 0:
-		bound, cause = c.Unit/3+election, " after the leader's exit"
+	case p.exit != "" && p.servedAt == 0:
+		bound, cause = c.Unit/3+election, " after "+p.exit+"'s exit"
 		if c.Network.Proxy {
 			cause += " behind a proxy"
 		}
@@ -189,8 +198,14 @@ func (c *Cluster) checkOutage(p *period) {
 	if p.servedAt > 0 {
 		since = p.servedAt + c.Unit // when the first write began
 	}
-	if waited := c.Now() - since; waited > bound && !p.isReported {
-		p.isReported = true
-		c.Reportf("unavailable", "no write for %v%s, although the voters at %v are healthy and connected", waited, cause, Addrs(p.majority))
+	waited := c.Now() - since
+	if waited <= bound {
+		return
 	}
+	c.Reportf("unavailable", "no write for %v%s, although the voters at %v are healthy and connected", waited, cause, Addrs(p.majority))
+	// The fault is known. It excuses neither a longer outage after an exit, nor one that outlasts the name server's.
+	if p.hasLackedNames {
+		p.began, p.servedAt = c.Now(), 0
+	}
+	p.exit, p.hasLackedNames = "", false
 }

@@ -47,7 +47,7 @@ func runIdle(script func(*Cluster, *idleProgram)) *Cluster {
 			c.Launch(c.AddUnsupervised(&Node{ID: id + 1, Voter: true}))
 		}
 		c.Go(func() { c.watchOutages(new(bool)) })
-		c.Sleep(5 * time.Second)
+		c.Sleep(5100 * time.Millisecond) // between two looks of the check
 		script(c, p)
 	})
 }
@@ -69,7 +69,7 @@ func TestOutagesAreBounded(t *testing.T) {
 		"too long after a power failure":       {PowerOff, 7 * time.Second, "unavailable: no write for 6.25s,"},
 		"too long without a fault":             {func(*Node, time.Duration) {}, 9 * time.Second, "unavailable: no write"},
 		"an election after an exit":            {Kill, 300 * time.Millisecond, ""},
-		"a timeout after an exit":              {Kill, 2 * time.Second, "after the leader's exit"},
+		"a timeout after an exit":              {Kill, 2 * time.Second, "after a follower's exit"},
 		"a majority is down":                   {firstTwo(Kill), 20 * time.Second, ""},
 		"no two voters reach each other":       {firstTwo(Isolate), 20 * time.Second, ""},
 		"two voters reach each other":          {Isolate, 20 * time.Second, "unavailable: no write"},
@@ -87,6 +87,21 @@ func TestOutagesAreBounded(t *testing.T) {
 			assert.ErrorContains(t, run.Failure, test.want, name)
 		}
 	}
+}
+
+func TestKnownOutageExcusesNoLongerOne(t *testing.T) {
+	withoutNamesFor := func(names, outage time.Duration) *Cluster {
+		return runIdle(func(c *Cluster, p *idleProgram) {
+			ends := c.Now() + outage
+			p.failsAt = func(int) bool { return c.Now() < ends }
+			Everywhere(Inject(simhost.FailingNames))(c.Nodes[0], names)
+			c.Sleep(time.Minute)
+		})
+	}
+	defer func(list []KnownFault) { KnownFaults = list }(KnownFaults)
+	KnownFaults = []KnownFault{{Name: "names", Kind: "unavailable", Sign: "while names fail"}}
+	assert.Nil(t, withoutNamesFor(20*time.Second, 21*time.Second).Failure)
+	require.ErrorContains(t, withoutNamesFor(20*time.Second, time.Minute).Failure, "unavailable")
 }
 
 func TestEachNodeMustServeItsCallers(t *testing.T) {

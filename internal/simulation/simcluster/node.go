@@ -233,7 +233,7 @@ func (c *Cluster) Tool(n *Node, run func(*simhost.Process) error) error {
 // Serving reports that a node's process has finished its start.
 func (c *Cluster) Serving(n *Node, p *simhost.Process) {
 	if n.Process == p {
-		n.serves, n.hasHadNames = time.Now(), !n.Computer.Had(0, nameFaults...)
+		n.serves, n.hasHadNames = time.Now(), !n.lacksNames()
 	}
 }
 

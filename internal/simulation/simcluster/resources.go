@@ -20,7 +20,7 @@ const leakUnits = 15
 const (
 	spareFiles               = 6
 	ownDialed, dialedPerNode = 6, 4
-	// pooledConns is the number of idle connections that a node keeps for forwarded calls. The bound does not allow for them.
+	// pooledConns is the number of idle connections that a node keeps for forwarded calls.
 	pooledConns = 32
 	// nodeGoroutines counts those of package node and its supervisor, the recorder's, and the program's first.
 	nodeGoroutines = 17
@@ -41,16 +41,16 @@ func (c *Cluster) excess(n *Node, programGoroutines, attempts int) error {
 	parts := countFunc(names, isPartlyReceived)
 	conns, nodes := u.Dialed+u.Accepted, max(len(c.Nodes), len(n.Peers))
 	ownGoroutines := nodeGoroutines + programGoroutines
-	dialed := "connections that it has opened"
-	if surplus := u.Dialed - ownDialed - dialedPerNode*nodes; c.traffic != nil && c.traffic.entrance == n.ID && surplus <= pooledConns {
-		dialed += " for steady callers"
+	mostDialed := c.mostDialed(n)
+	if c.hasHadTraffic(n) { // [Cluster.CheckResourcesAtRest] reports these apart
+		mostDialed += pooledConns
 	}
 	for _, r := range []struct {
 		what      string
 		has, most int
 	}{
 		{"open files", len(u.Files), segments + spareFiles},
-		{dialed, u.Dialed, ownDialed + dialedPerNode*nodes},
+		{"connections that it has opened", u.Dialed, mostDialed},
 		{"connections that their clients have closed", u.HalfClosed, 0},
 		{"goroutines", u.Goroutines, ownGoroutines + attempts*nodes + goroutinesPerSocket*(conns+u.Listeners)},
 		{"timers", u.Timers, u.Goroutines + conns + attempts*nodes},
@@ -61,6 +61,10 @@ func (c *Cluster) excess(n *Node, programGoroutines, attempts int) error {
 		}
 	}
 	return nil
+}
+
+func (c *Cluster) mostDialed(n *Node) int {
+	return ownDialed + dialedPerNode*max(len(c.Nodes), len(n.Peers))
 }
 
 func isPartlyReceived(name string) bool { return strings.Contains(name, "-from-") }
@@ -119,6 +123,9 @@ func (c *Cluster) CheckResourcesAtRest(programGoroutines int) {
 				c.Failf("leak", "at rest, %v", err)
 			}
 			c.Sleep(c.Unit / 2)
+		}
+		if n.Running() && n.Process.Usage().Dialed > c.mostDialed(n) {
+			c.Reportf("leak", "at rest, node %d keeps the connections that it has opened for steady callers", n.ID)
 		}
 		c.Counts["checked: resources of a node"]++
 	}

@@ -43,10 +43,12 @@ func (c *Cluster) startTraffic() {
 	})
 }
 
+func (c *Cluster) hasHadTraffic(n *Node) bool { return c.traffic != nil && c.traffic.entrance == n.ID }
+
 // AvoidTraffic returns a node, or another one if steady callers keep that busy. One patient call can hide that a node serves
 // no impatient one.
 func (c *Cluster) AvoidTraffic(r Random, n *Node) *Node {
-	if t := c.traffic; t == nil || t.Stopped || t.entrance != n.ID || len(n.Others()) == 0 {
+	if !c.hasHadTraffic(n) || c.traffic.Stopped || len(n.Others()) == 0 {
 		return n
 	}
 	return Pick(r, n.Others()...)
@@ -106,7 +108,8 @@ func (c *Cluster) starvation(callers *Callers, entrance int) error {
 		return nil
 	}
 	err := fmt.Errorf("%d of %d steady calls at entrance %d fail (%v)", failed, ended, entrance, lastErr)
-	if n != nil && lastSuccess.Before(n.serves) && errors.Is(lastErr, context.DeadlineExceeded) {
+	isTraffic := n != nil && c.hasHadTraffic(n)
+	if isTraffic && lastSuccess.Before(n.serves) && errors.Is(lastErr, context.DeadlineExceeded) {
 		err = fmt.Errorf("%w, and each has timed out since its start; it reports %q", err, c.program.Trouble(n))
 	}
 	return err

@@ -93,8 +93,9 @@ func (m *machine) enter(method string) (leave func()) {
 
 // overlaps ends the run, since the machine's state may now be anything.
 func (m *machine) overlaps(method, running string) {
+	const closingUnits = 15 // the node of a failed Open has closed by then, even if its machine stalls
 	when := ""
-	if m.isReused {
+	if m.isReused && m.e.c.Now()-m.openFailedAt < closingUnits*m.e.c.Unit {
 		when = afterFailedOpen
 	}
 	if !m.process.Dead() {

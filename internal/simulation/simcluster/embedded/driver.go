@@ -30,6 +30,8 @@ type Settings struct {
 	CheckEvery time.Duration
 	// Concurrent makes the machine a [replicated.ConcurrentMachine].
 	Concurrent bool
+	// Drains makes the application take no more calls once it begins to close its node.
+	Drains bool
 }
 
 // replica is one run of a node.
@@ -37,9 +39,10 @@ type replica struct {
 	*replicated.Node // nil until Open has returned
 	member           *simcluster.Node
 	machine          *machine
-	seen             int64         // the highest position that a query has returned
-	acknowledged     int64         // the highest position of a command whose result it has returned
-	latest           *operation    // the last of its calls of Apply and Submit, among those that were executed
+	seen             int64      // the highest position that a query has returned
+	acknowledged     int64      // the highest position of a command whose result it has returned
+	latest           *operation // the last of its calls of Apply and Submit, among those that were executed
+	isDrained        bool
 	reservedUntil    time.Duration // until then, the regular clients avoid it
 }
 
@@ -80,7 +83,7 @@ func (e *Program) tune(cfg *node.Config, m *machine) {
 	}
 }
 
-var errOpenTimedOut = errors.New("Open has timed out")
+var errOpenTimedOut = errors.New("the call of Open has timed out")
 
 // Start runs an application that embeds a node, until that stops or the process gets SIGTERM. A founder has Bootstrap set.
 func (e *Program) Start(n *simcluster.Node, p *simhost.Process) error {
@@ -126,6 +129,7 @@ func (e *Program) main(p *simhost.Process, cfg replicated.Config, r *replica) er
 	for leader := range opened.Leaders(running) { // until a signal, or until the node stops
 		c.Locked(func() { r.machine.hasLed = r.machine.hasLed || leader == cfg.ID })
 	}
+	c.Locked(func() { r.isDrained = e.Drains })
 	if e.livesOn && !p.Dead() {
 		c.Locked(func() { e.callAnything(e.random, r.member) })
 		time.Sleep(c.Unit / 16)
@@ -160,7 +164,7 @@ func (e *Program) openNode(running context.Context, cfg replicated.Config, m *ma
 			return opened, err
 		}
 		e.c.Locked(func() {
-			m.isReused = true
+			m.isReused, m.openFailedAt = true, e.c.Now()
 			e.c.Counts["action: repeat a failed Open"]++
 			e.c.Logf("node %d repeats Open after: %v", cfg.ID, err)
 		})
@@ -170,7 +174,7 @@ func (e *Program) openNode(running context.Context, cfg replicated.Config, m *ma
 
 // open returns the replica of a node if it serves, or nil.
 func (e *Program) open(n *simcluster.Node) *replica {
-	if r := e.replicas[n]; r != nil && r.Node != nil && !r.machine.process.Dead() {
+	if r := e.replicas[n]; r != nil && r.Node != nil && !r.isDrained && !r.machine.process.Dead() {
 		return r
 	}
 	return nil

@@ -61,6 +61,7 @@ type machine struct {
 	transactions            int // of a database
 	// waitsForViews is set while a transaction does. isReused is set once Open has failed with this machine.
 	waitsForViews, isReused bool
+	openFailedAt            time.Duration
 	// hung keeps the machine's calls from returning.
 	hung bool
 }

@@ -71,6 +71,7 @@ type Program struct {
 	queryTime, transactionTime time.Duration
 	// repeatsOpen is set if the application repeats a failed Open, and livesOn if it makes calls around its Close.
 	repeatsOpen, livesOn bool
+	forcesRemovals       bool
 	padding              []byte // added to each snapshot
 	// maxFetchBytes and maxSnapshotBytes limit the responses. 0 is the default.
 	maxFetchBytes, maxSnapshotBytes int32
@@ -105,6 +106,7 @@ func (e *Program) Begin(c *simcluster.Cluster) []simcluster.Action {
 	}
 	e.drawMachine()
 	e.repeatsOpen, e.livesOn = c.Has("Open is repeated", 6), c.Has("calls around Close", 2)
+	e.forcesRemovals = c.Has("ForceRemove", 6)
 	c.Logf("a snapshot every %d bytes, with %d of padding, takes up to %v", e.LogBytes, len(e.padding), e.copyTime)
 	e.busy = e.Clients
 	for id := range e.Clients {
@@ -197,7 +199,7 @@ func (e *Program) Demote(n *simcluster.Node) error {
 	at := simcluster.Pick(e.random, e.c.Nodes...)
 	leave := at == n && e.random.OneIn(2)
 	isHeld := func(n *simcluster.Node) bool { return n.Held }
-	force := e.c.Production && !slices.ContainsFunc(e.c.Nodes, isHeld) && e.random.OneIn(4) // all the others will return
+	force := e.forcesRemovals && !slices.ContainsFunc(e.c.Nodes, isHeld) // all the others will return
 	if leave {
 		e.c.Stopping(n) // Leave also closes the node
 	}

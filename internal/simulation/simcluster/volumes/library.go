@@ -60,6 +60,9 @@ func (l *library) allVote() error {
 		if err := l.driver.Probe(n); err != nil {
 			return fmt.Errorf("node %d: %w", n.ID, err)
 		}
+		if voters := l.driver.Status(n).Voters; len(voters) != l.plan.voters {
+			return fmt.Errorf("node %d has the voters %v", n.ID, voters)
+		}
 	}
 	return nil
 }
