@@ -24,7 +24,8 @@ func TestKnownFaultsStillShow(t *testing.T) {
 		}
 		t.Run(f.Name, func(t *testing.T) {
 			for order := range orders {
-				code, stdout, stderr := tracegen("sim", "-programs", f.Program, "-check", "-exact=false", "-seeds", fmt.Sprint(f.Seed), "-out", t.TempDir())
+				seed := fmt.Sprint(f.Seed)
+				code, stdout, stderr := tracegen("sim", "-programs", f.Program, "-check", "-exact=false", "-seeds", seed, "-out", t.TempDir())
 				require.Equal(t, exitOK, code, stderr)
 				if strings.Contains(stdout, " "+f.Name+" 1,") {
 					t.Logf("it shows in run %d", order+1)

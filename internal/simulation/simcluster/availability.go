@@ -61,7 +61,8 @@ func (c *Cluster) situation() situation {
 	partners := make([]uint, len(s.voters)) // of each healthy voter, as bits
 	for i, n := range s.voters {
 		isImpaired := n.Computer.IsOff() || n.Computer.Blocks() || n.Computer.Had(0, simhost.FailingDisk) || n.damaged
-		isHealthy := c.isSettledVoter(n) && n.isServing() && !isImpaired && (n.hasHadNames || !n.lacksNames())
+		mayKnowPeers := n.hasHadNames || !n.lacksNames()
+		isHealthy := c.isSettledVoter(n) && n.isServing() && !isImpaired && mayKnowPeers
 		for j, other := range s.voters {
 			switch {
 			case i == j && isImpaired, i != j && !n.Computer.Reaches(other.Computer):

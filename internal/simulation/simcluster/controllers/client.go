@@ -69,7 +69,9 @@ func (d *Driver) sendWithin(timeout time.Duration, addr string, requests ...kmsg
 }
 
 // exchange sends one request. It opens a connection if conn is nil, and closes it after an error.
-func (d *Driver) exchange(conn *client.Conn, addr string, deadline time.Time, q kmsg.Request) (_ *client.Conn, response kmsg.Response, err error) {
+func (d *Driver) exchange(
+	conn *client.Conn, addr string, deadline time.Time, q kmsg.Request,
+) (_ *client.Conn, response kmsg.Response, err error) {
 	returned := func(kmsg.Response, error) {}
 	if d.OnRequest != nil {
 		returned = d.OnRequest(addr, q)
