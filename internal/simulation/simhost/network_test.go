@@ -42,11 +42,8 @@ func TestProxyAcceptsAndThenCloses(t *testing.T) {
 		_, err := client.Host.Dial(context.Background(), "tcp", "server:2")
 		assert.ErrorIs(t, err, syscall.ECONNREFUSED)
 		server.SetNetwork(Network{Proxy: true})
-		for addr, want := range map[string]error{"server:1": nil, "server:2": io.EOF} {
-			if conn, err := client.Host.Dial(context.Background(), "tcp", addr); assert.NoError(t, err) {
-				assert.Equal(t, want, echo(conn), addr)
-			}
-		}
+		assert.NoError(t, echo(must(client.Host.Dial(context.Background(), "tcp", "server:1"))))
+		assert.ErrorIs(t, read(must(client.Host.Dial(context.Background(), "tcp", "server:2")), time.Second), io.EOF)
 	})
 }
 
