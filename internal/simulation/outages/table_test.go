@@ -108,29 +108,43 @@ func runSeed(t *testing.T, s Scenario, seed uint64) Measures {
 
 // checkLimits requires every run to keep the scenario's promises, unless a known fault names the row.
 func checkLimits(t *testing.T, s Scenario, runs []Measures) {
-	var broken []string
-	for i, measures := range runs {
-		for m, most := range s.Limits {
-			require.Contains(t, measures, m)
-			if measures[m] > most {
-				broken = append(broken, fmt.Sprintf("seed %d: %s is %d, above the limit of %d", *firstSeed+uint64(i), m, measures[m], most))
-			}
+	known := knownFaultOf(s.Name)
+	if known.Name == "" || known.Excess > 0 {
+		for i, measures := range runs {
+			assert.Empty(t, brokenLimits(t, s, measures, known.Excess), "seed %d", *firstSeed+uint64(i))
 		}
 	}
-	if fault := knownFaultOf(s.Name); fault != "" {
-		assert.NotEmpty(t, broken, "the row keeps its limits: remove it from the known fault %s", fault)
+	if known.Name == "" {
 		return
 	}
-	assert.Empty(t, broken)
+	showsFault := func(measures Measures) bool { return brokenLimits(t, s, measures, 0) != nil }
+	const orders = 30 // a seed repeats its faults, but not the order of its goroutines
+	for order := 0; known.Seed != 0 && order < orders && !slices.ContainsFunc(runs, showsFault); order++ {
+		measures, err := s.Run(known.Seed, io.Discard)
+		require.NoError(t, err)
+		runs = append(slices.Clip(runs), measures)
+	}
+	assert.True(t, slices.ContainsFunc(runs, showsFault), "the row keeps its limits: remove the known fault %s", known.Name)
 }
 
-func knownFaultOf(row string) string {
-	for _, f := range simcluster.KnownFaults {
-		if matches(f.Row, row) {
-			return f.Name
+func brokenLimits(t *testing.T, s Scenario, measures Measures, excess int) (broken []string) {
+	for m, most := range s.Limits {
+		require.Contains(t, measures, m)
+		if measures[m] > most+excess {
+			broken = append(broken, fmt.Sprintf("%s is %d, above the limit of %d", m, measures[m], most))
 		}
 	}
-	return ""
+	return broken
+}
+
+// knownFaultOf returns the fault that names a row, or the zero value.
+func knownFaultOf(row string) simcluster.KnownFault {
+	for _, f := range simcluster.KnownFaults {
+		if matches(f.Row, row) {
+			return f
+		}
+	}
+	return simcluster.KnownFault{}
 }
 
 func TestEveryScenarioHasBounds(t *testing.T) {
@@ -143,6 +157,6 @@ func TestEveryScenarioHasBounds(t *testing.T) {
 	assert.Len(t, graphsOfThree(), 37)
 	for name, r := range readResults(t) {
 		isStatedLimit := matches("*/3/near/slow-disks-leader-killed", name) // it shows that the defaults do not suit such disks
-		assert.True(t, r[Failed].bound < 100 || isStatedLimit || knownFaultOf(name) != "", "%s would pass without any service", name)
+		assert.True(t, r[Failed].bound < 100 || isStatedLimit || knownFaultOf(name).Name != "", "%s would pass without any service", name)
 	}
 }

@@ -10,11 +10,14 @@ type KnownFault struct {
 	Name string
 	// Kind is that of its failures, and Sign a part of their messages that no other cause produces.
 	Kind, Sign string
-	// Program and Seed select a run of tracegen that shows the fault, or else Row is a pattern for rows of the table of
-	// outages that break their limits. Tests fail if those pass, so the fix must remove the entry.
+	// Program and Seed select a run of tracegen that shows the fault. Or else Row is a pattern for rows of the table of
+	// outages that break their limits: in most runs, or with Seed in that run and in a few others. Tests fail if those
+	// pass, so the fix must remove the entry.
 	Program string
 	Seed    uint64
 	Row     string
+	// Excess, if not 0, is the most milliseconds by which a run of such a row may exceed a limit.
+	Excess int
 }
 
 // KnownFaults is the one list of expected failures.
@@ -31,6 +34,7 @@ var KnownFaults = []KnownFault{
 	{Name: "second-listener-unnamed", Kind: "rejected", Sign: "names only one of its two listeners", Program: "kraftd", Seed: 3},
 	{Name: "no-election-without-names", Kind: "unavailable", Sign: "while names fail or are slow", Row: "*/*/*/name-server-*"},
 	{Name: "kill-behind-proxy", Kind: "unavailable", Sign: "after the leader's exit behind a proxy", Row: "*/*/*/proxies-*"},
+	{Name: "unfit-leaders-in-turn", Row: "embedded/5/near/unfit-leaders-drop-AL,CL,DL,LA,CA,DA", Seed: 1005, Excess: 500},
 }
 
 // KnownKey returns the key of [Cluster].Counts for a known fault.
