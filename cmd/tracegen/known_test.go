@@ -24,7 +24,7 @@ func TestKnownFaultsStillShow(t *testing.T) {
 		}
 		t.Run(f.Name, func(t *testing.T) {
 			for order := range orders {
-				seed := fmt.Sprint(f.Seed)
+				seed := fmt.Sprint(f.Seeds[order%len(f.Seeds)])
 				code, stdout, stderr := tracegen("sim", "-programs", f.Program, "-check", "-exact=false", "-seeds", seed, "-out", t.TempDir())
 				require.Equal(t, exitOK, code, stderr)
 				if strings.Contains(stdout, " "+f.Name+" 1,") {
@@ -32,7 +32,7 @@ func TestKnownFaultsStillShow(t *testing.T) {
 					return
 				}
 			}
-			t.Errorf("seed %d does not show it: remove it from KnownFaults, or take a seed from the totals of a campaign", f.Seed)
+			t.Errorf("seeds %v do not show it: remove it from KnownFaults, or take seeds from the totals of a campaign", f.Seeds)
 		})
 	}
 }

@@ -10,28 +10,60 @@ type KnownFault struct {
 	Name string
 	// Kind is that of its failures, and Sign a part of their messages that no other cause produces.
 	Kind, Sign string
-	// Program and Seed select a run of tracegen that shows the fault. Or else Row is a pattern for rows of the table of
-	// outages that break their limits: in most runs, or with Seed in that run and in a few others. Tests fail if those
-	// pass, so the fix must remove the entry.
+	// Program and Seeds select runs of tracegen that show the fault. If that depends on the order of goroutines, which
+	// differs between machines, there are several. Or else Row is a pattern for rows of the table of outages that break
+	// their limits: in most runs, or with Seed in that run and in a few others. Tests fail if those pass, so the fix must
+	// remove the entry.
 	Program string
-	Seed    uint64
+	Seeds   []uint64
 	Row     string
+	Seed    uint64
 	// Excess, if not 0, is the most milliseconds by which a run of such a row may exceed a limit.
 	Excess int
 }
 
 // KnownFaults is the one list of expected failures.
 var KnownFaults = []KnownFault{
-	{Name: "leftover-disk-joins", Kind: "mixed", Sign: "of an earlier cluster with the same id", Program: "kraftd", Seed: 6},
-	{Name: "repair-overwrites-volume", Kind: "overwritten", Sign: "that hid an old copy", Program: "volumes", Seed: 33},
-	{Name: "open-repeats-commands", Kind: "repeated", Sign: "after a failed Open", Program: "memory", Seed: 7},
-	{Name: "failed-open-still-runs", Kind: "broken", Sign: "after a failed Open", Program: "disk", Seed: 77},
-	{Name: "calls-outlive-close", Kind: "broken", Sign: "for a caller, although Close has returned", Program: "disk", Seed: 248},
-	{Name: "view-never-released", Kind: "broken", Sign: "has not called the function that Snapshot returned", Program: "memory", Seed: 100},
-	{Name: "session-never-opens", Kind: "starved", Sign: "each has timed out since its start", Program: "memory", Seed: 128584},
-	{Name: "idle-connections-stay", Kind: "leak", Sign: "that it has opened for steady callers", Program: "memory", Seed: 128725},
-	{Name: "no-batches", Kind: "slow", Sign: "commands in each transaction", Program: "disk", Seed: 74},
-	{Name: "second-listener-unnamed", Kind: "rejected", Sign: "names only one of its two listeners", Program: "kraftd", Seed: 3},
+	{
+		Name: "leftover-disk-joins", Kind: "mixed", Sign: "of an earlier cluster with the same id",
+		Program: "kraftd", Seeds: []uint64{6},
+	},
+	{
+		Name: "repair-overwrites-volume", Kind: "overwritten", Sign: "that hid an old copy",
+		Program: "volumes", Seeds: []uint64{33},
+	},
+	{
+		Name: "open-repeats-commands", Kind: "repeated", Sign: "after a failed Open",
+		Program: "all", Seeds: []uint64{128014, 128011, 128404, 128431},
+	},
+	{
+		Name: "failed-open-still-runs", Kind: "broken", Sign: "after a failed Open",
+		Program: "all", Seeds: []uint64{128060, 128075, 128086, 128090},
+	},
+	{
+		Name: "calls-outlive-close", Kind: "broken", Sign: "for a caller, although Close has returned",
+		Program: "all", Seeds: []uint64{128042, 128051, 128159, 128222},
+	},
+	{
+		Name: "view-never-released", Kind: "broken", Sign: "has not called the function that Snapshot returned",
+		Program: "memory", Seeds: []uint64{100},
+	},
+	{
+		Name: "session-never-opens", Kind: "starved", Sign: "each has timed out since its start",
+		Program: "all", Seeds: []uint64{128584, 128267, 128458},
+	},
+	{
+		Name: "idle-connections-stay", Kind: "leak", Sign: "that it has opened for steady callers",
+		Program: "memory", Seeds: []uint64{128725},
+	},
+	{
+		Name: "no-batches", Kind: "slow", Sign: "commands in each transaction",
+		Program: "disk", Seeds: []uint64{74},
+	},
+	{
+		Name: "second-listener-unnamed", Kind: "rejected", Sign: "names only one of its two listeners",
+		Program: "kraftd", Seeds: []uint64{3},
+	},
 	{Name: "no-election-without-names", Kind: "unavailable", Sign: "while names fail or are slow", Row: "*/*/*/name-server-*"},
 	{Name: "kill-behind-proxy", Kind: "unavailable", Sign: "after the leader's exit behind a proxy", Row: "*/*/*/proxies-*"},
 	{Name: "unfit-leaders-in-turn", Row: "embedded/5/near/unfit-leaders-drop-AL,CL,DL,LA,CA,DA", Seed: 1005, Excess: 500},
