@@ -31,7 +31,9 @@ type step struct {
 type situation struct {
 	// setbacks counts the exits, resets and transfers of the leadership so far.
 	setbacks int
-	voters   []*Node
+	// powerFailures counts those of the voters. A short one may begin and end between two looks.
+	powerFailures int
+	voters        []*Node
 	// majority lists healthy voters that all reach each other. It is nil if nothing is promised.
 	majority []*Node
 	// faults lists the links with a fault. A computer with one has a link to itself.
@@ -49,6 +51,9 @@ func (c *Cluster) Setback() { c.setbacks++ }
 
 func (c *Cluster) situation() situation {
 	s := situation{setbacks: c.setbacks, voters: c.VoterNodes()}
+	for _, n := range s.voters {
+		s.powerFailures += n.Computer.Outages()
+	}
 	isSlow := func(n *Node) bool {
 		return n.Computer.IsSlow(c.Unit/2) || n.Computer.Had(c.Unit/2, simhost.FewDescriptors)
 	}
@@ -156,7 +161,8 @@ func (c *Cluster) onlyExit(before *period, now situation) string {
 	isWhole := func(s situation) bool { return len(s.voters) == 3 && s.faults == nil && !s.lacksNames }
 	wasServing := len(before.majority) == 3 && before.servedAt > 0 && c.Now()-before.grewAt > c.Unit
 	gone := without(before.majority, now.majority)
-	isOneExit := now.setbacks == before.setbacks+1 && len(gone) == 1
+	hasClosedSockets := now.powerFailures == before.powerFailures
+	isOneExit := now.setbacks == before.setbacks+1 && len(gone) == 1 && hasClosedSockets
 	if !wasServing || !isOneExit || !isWhole(before.situation) || !isWhole(now) {
 		return ""
 	}
