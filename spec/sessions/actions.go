@@ -97,6 +97,7 @@ type Rules struct {
 	ReadSkipsWait, ReadSharesRequest                                                      bool
 	BatchesOverlap, RetryKeepsFloor, LeaderReordersBatch                                  bool
 	RetrySpansGap, ApplySkipsFence, ReturnsBeforeCommitIsKnown                            bool
+	AppendsInAnyEpoch, ForwardsDecision                                                   bool
 }
 
 // outcome is the result of applying a command's record.

@@ -18,6 +18,9 @@ var listing = module.Listing[Model, Rules]{
 	},
 	Check: func(*Model) error { return nil },
 	New: func(m *Model, r *Rules, _ module.Drop) module.Subject {
+		if m.epochs {
+			return module.Stepped[epochState](&epochMachine{m, r})
+		}
 		if m.order {
 			return module.Stepped[orderState](&orderMachine{m, r})
 		}
@@ -31,4 +34,5 @@ var models = []Model{
 	{Name: "sessions-disk", Why: "a follower whose machine is on disk restarts between a command and its retry", Sends: 2, Restarts: 1},
 	{Name: "sessions-stream", Why: "two commands keep their order across retries, and if the first is abandoned", Sends: 2, Evictions: 1, Stream: true},
 	{Name: "sessions-order", Why: "three submissions and an Apply keep their order, although calls are late and commands abandoned", Sends: 3, Evictions: 1, order: true},
+	{Name: "sessions-epochs", Why: "a leader's decisions precede those of later leaders, although it is deposed or leads again", Sends: 1, epochs: true},
 }

@@ -10,4 +10,5 @@ var pins = map[string]module.Pin{
 	"sessions-disk":   {Distinct: 22467, Depth: 20},
 	"sessions-stream": {Distinct: 14567, Depth: 15},
 	"sessions-order":  {Distinct: 279905, Depth: 20},
+	"sessions-epochs": {Distinct: 17279, Depth: 18},
 }

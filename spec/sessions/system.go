@@ -19,6 +19,7 @@ const (
 	ReadServed
 	Ordered
 	LocalRead
+	OwnEpoch
 )
 
 // Properties lists the safety properties, followed by the reachability properties.
@@ -32,6 +33,7 @@ var Properties = []contract.Property{
 	{Name: "ReadServed", Kind: contract.Sometimes, Doc: "the follower serves a read"},
 	{Name: "Ordered", Kind: contract.Always, Added: true, Subject: "Commit", Doc: "no command of a stream is executed after a later one"},
 	{Name: "LocalRead", Added: true, Subject: "Return", Doc: "the follower needs no other node to read a command whose result it has returned"},
+	{Name: "OwnEpoch", Kind: contract.Always, Added: true, Subject: "Execute", Doc: "a command for one epoch is never executed after one of a later leader"},
 }
 
 const (
@@ -56,11 +58,18 @@ const (
 	actionApplyAlone
 	actionLearnCommit
 	actionReturn
+	actionElect
+	actionFollow
+	actionDecide
+	actionAdmit
+	actionPropose
+	actionExecute
 )
 
 var actionNames = []string{
 	"Open", "Evict", "Send", "Abandon", "Commit", "Apply", "Install", "BeginRead", "AskIndex", "AnswerIndex", "ReceiveIndex", "ServeRead", "Checkpoint", "Restart",
 	"TakeBatch", "Call", "TimeOut", "Fence", "ApplyAlone", "LearnCommit", "Return",
+	"Elect", "Follow", "Decide", "Admit", "Propose", "Execute",
 }
 
 const leader, follower = 0, 1
@@ -76,9 +85,14 @@ type Model struct {
 	Stream bool
 	// order selects the system of order.go, in which Sends bounds all calls together.
 	order bool
+	// epochs selects the system of epoch.go, which has none of the other constants.
+	epochs bool
 }
 
 func (m *Model) constants() string {
+	if m.epochs {
+		return fmt.Sprintf("%d nodes, %d epochs, %d commands", numNodes, lastEpoch, numDecisions)
+	}
 	text := fmt.Sprintf("sends %d, evictions %d, reads %d, restarts %d", m.Sends, m.Evictions, m.Reads, m.Restarts)
 	if m.Stream {
 		text += ", stream"
@@ -101,7 +115,7 @@ func New(m *Model, r *Rules) module.Spec[State] { return &machine{m, r} }
 func (m *machine) Info() *contract.Info {
 	return &contract.Info{
 		Name: m.model.Name, Actions: actionNames, Properties: Properties, FormatStep: formatStep, Former: former.Checkpoints(),
-		RuledOut:  Ordered.If(!m.model.Stream && !m.model.order),
+		RuledOut:  Ordered.If(!m.model.Stream && !m.model.order) | OwnEpoch.If(!m.model.epochs),
 		Processes: []string{"leader", "follower"},
 		Constants: []contract.Constant{{Name: "model", Value: m.model.constants()}},
 		Hides:     []string{"elections and replication: a record commits in one step", "other clients, except that they evict the session"},
@@ -196,7 +210,7 @@ func (m *machine) Check(s *State) (violated contract.Props) {
 
 func formatStep(_ int, i contract.Instance) string {
 	switch action := actionNames[i.Action]; i.Action {
-	case actionSend, actionAbandon, actionTakeBatch:
+	case actionSend, actionAbandon, actionTakeBatch, actionDecide, actionAdmit, actionPropose:
 		return fmt.Sprintf("%s(command %d)", action, i.Args+1)
 	case actionBeginRead, actionServeRead:
 		return fmt.Sprintf("%s(read %d)", action, i.Args+1)
