@@ -347,6 +347,13 @@ func (a *applier) wait() error {
 	}
 }
 
+// WaitForMachine returns when the node has stopped and no call of its machine runs. That is later than [Node.Done] only
+// after [ErrMachineBusy].
+func (n *Node) WaitForMachine() {
+	<-n.done
+	n.applier.goroutines.Wait()
+}
+
 // recovering calls the state machine and converts a panic to an error, so that only the node stops and not the
 // process.
 func recovering(call func() error) (err error) {

@@ -114,11 +114,13 @@ func (c *completer) rewrite(id snapshot.ID, voters *core.VoterSet) (size int64, 
 	if err != nil || write == nil {
 		return r.Size(), err
 	}
-	if n.group.Stopped() {
-		return 0, ErrStopped // the directory may be unlocked already
+	if n.group.Stopped() { // the directory may be unlocked already
+		n.applier.discard(write, ErrStopped)
+		return 0, ErrStopped
 	}
 	w, err := snapshot.Replace(n.fsys, n.logDir(), id, r.LastTimestamp(), driver.SnapshotControls(voters)...)
 	if err != nil {
+		n.applier.discard(write, err)
 		return 0, err
 	}
 	if _, err := n.applier.fill(w, write); err != nil {

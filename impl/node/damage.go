@@ -101,16 +101,9 @@ func (a *applier) salvage() error {
 	if err := a.call(func() (err error) { write, err = a.machine.Snapshot(); return err }); err != nil {
 		return err
 	}
-	if n.closing.Load() {
-		return ErrStopped // the directory may be unlocked already
-	}
-	n.recordCall(calls.Event{Action: calls.Snapshot, End: int64(id.End), Epoch: a.epoch, State: a.stateDigest()})
-	if err := n.restoreLogDir(); err != nil {
-		return err
-	}
-	controls := driver.SnapshotControls(n.loop.FinalVoterSetAt(id.End))
-	w, err := snapshot.Replace(n.fsys, n.logDir(), stored(id), a.timestamp, controls...)
+	w, err := a.createSalvaged(id)
 	if err != nil {
+		a.discard(write, err)
 		return err
 	}
 	if err = a.call(func() error { return write(untilClosed{w, n}) }); err == nil {
@@ -120,6 +113,20 @@ func (a *applier) salvage() error {
 		return errors.Join(err, w.Abort())
 	}
 	return nil
+}
+
+// createSalvaged begins the file of [applier.salvage], whose state the machine has captured.
+func (a *applier) createSalvaged(id core.SnapshotID) (*snapshot.Writer, error) {
+	n := a.n
+	if n.closing.Load() {
+		return nil, ErrStopped // the directory may be unlocked already
+	}
+	n.recordCall(calls.Event{Action: calls.Snapshot, End: int64(id.End), Epoch: a.epoch, State: a.stateDigest()})
+	if err := n.restoreLogDir(); err != nil {
+		return nil, err
+	}
+	controls := driver.SnapshotControls(n.loop.FinalVoterSetAt(id.End))
+	return snapshot.Replace(n.fsys, n.logDir(), stored(id), a.timestamp, controls...)
 }
 
 // restoreLogDir creates the log directory if only that is gone, and not the node's whole volume.

@@ -13,8 +13,9 @@ type Machine interface {
 	// Apply applies a batch. Batches arrive in log order, without the protocol's control records.
 	Apply(b Batch) error
 	// Snapshot captures the current state, for a snapshot of everything applied so far. write is called
-	// at most once, in another goroutine and concurrently with Apply: it must write the state as it was
-	// when Snapshot was called. Return [ErrNoSnapshot] if no snapshot may be taken here; the node asks
+	// exactly once, usually in another goroutine and concurrently with Apply: it must write the state as it was
+	// when Snapshot was called. If the node cannot store the snapshot, write gets a writer that fails.
+	// Return [ErrNoSnapshot] if no snapshot may be taken here; the node asks
 	// again after later batches.
 	Snapshot() (write func(SnapshotWriter) error, err error)
 	// Load replaces the whole state with a snapshot. It is called at startup, and when this node was so far behind

@@ -2,8 +2,6 @@ package node
 
 import (
 	"context"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/quorate/quorate/impl/core"
@@ -68,7 +66,7 @@ func (n *Node) callLeader(ctx context.Context, ask exchange, request []byte) ([]
 		n.idleConns.closeUnusedSince(began)
 		return nil, &OpError{Unknown: true, Leader: leader, Cause: err}
 	}
-	n.idleConns.put(conn)
+	n.idleConns.put(conn, idleTimeouts*time.Duration(n.coreCfg.FetchTimeout)*time.Millisecond)
 	return response, nil
 }
 
@@ -85,60 +83,4 @@ func (n *Node) call(ctx context.Context, conn *dial.Conn, ask exchange, request 
 		return nil, &OpError{Code: core.ErrorCode(response.ErrorCode), Leader: core.NoReplica}
 	}
 	return response.ResponseData, nil
-}
-
-type pooledConn struct {
-	*dial.Conn
-	addr  string
-	close func()
-	// returned is the value of [connPool].returned after its last call.
-	returned int64
-}
-
-// connPool holds the idle connections of CallLeader.
-type connPool struct {
-	mu   sync.Mutex
-	idle []*pooledConn // guarded by mu
-	// returned counts the calls that have succeeded.
-	returned atomic.Int64
-}
-
-const maxIdleConns = 32
-
-// take returns an idle connection to an address, or nil. It closes any connections to other addresses that it
-// encounters.
-func (p *connPool) take(addr string) *pooledConn {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	for len(p.idle) > 0 {
-		c := p.idle[len(p.idle)-1]
-		p.idle = p.idle[:len(p.idle)-1]
-		if c.addr == addr {
-			return c
-		}
-		c.close()
-	}
-	return nil
-}
-
-func (p *connPool) put(c *pooledConn) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if len(p.idle) == maxIdleConns {
-		c.close()
-		return
-	}
-	c.returned = p.returned.Add(1)
-	p.idle = append(p.idle, c)
-}
-
-// closeUnusedSince closes the connections that have not served a call since a failed one began. A firewall or a restart may have
-// broken them too, and each would then cost another timeout.
-func (p *connPool) closeUnusedSince(returned int64) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	for len(p.idle) > 0 && p.idle[0].returned <= returned {
-		p.idle[0].close()
-		p.idle = p.idle[1:]
-	}
 }

@@ -145,8 +145,9 @@ func (a *applier) takeSnapshot() (next time.Duration, err error) {
 	if err != nil {
 		return time.Hour, a.snapshotFailed(fmt.Errorf("make snapshot %s: %w", stored(id), err))
 	}
-	if a.n.group.Stopped() {
-		return time.Hour, nil // the directory may be unlocked already
+	if a.n.group.Stopped() { // the directory may be unlocked already
+		a.discard(write, ErrStopped)
+		return time.Hour, nil
 	}
 	a.resetSnapshotDistance()
 	a.n.recordCall(calls.Event{Action: calls.Snapshot, End: int64(id.End), Epoch: a.epoch, State: a.stateDigest()})
@@ -184,6 +185,7 @@ func (a *applier) writeSnapshot(id core.SnapshotID, timestamp int64, voters *cor
 func (a *applier) freezeSnapshot(id snapshot.ID, timestamp int64, voters *core.VoterSet, write func(SnapshotWriter) error) (size int64, err error) {
 	w, err := snapshot.Create(a.n.fsys, a.n.logDir(), id, timestamp, driver.SnapshotControls(voters)...)
 	if err != nil {
+		a.discard(write, err)
 		return 0, err
 	}
 	records, err := a.fill(w, write)
@@ -211,6 +213,15 @@ func (a *applier) fill(w *snapshot.Writer, write func(SnapshotWriter) error) (re
 	}
 	return counted.records, nil
 }
+
+// discard calls the function of a snapshot that cannot be stored. Nothing else tells the machine to release its view.
+func (a *applier) discard(write func(SnapshotWriter) error, cause error) {
+	a.call(func() error { return write(failingWriter{cause}) }) // the caller reports the cause
+}
+
+type failingWriter struct{ cause error }
+
+func (w failingWriter) Append([][]byte) error { return w.cause }
 
 // stoppable is a snapshot writer that fails once the node stops, because shutdown waits for the write.
 type stoppable struct {

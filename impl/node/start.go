@@ -213,6 +213,7 @@ func (n *Node) run() {
 // release closes the listeners and unlocks the directory.
 func (n *Node) release() {
 	n.sockets.close()
+	n.idleConns.close()
 	if n.clients != nil {
 		n.clients.Close()
 	}
