@@ -21,14 +21,18 @@ var undoneSeeds = flag.Int("undone", 300, "the most `seeds` that TestUndoneFixes
 // TestUndoneFixes undoes each fix in turn, and simulates the programs until a run fails.
 func TestUndoneFixes(t *testing.T) {
 	testlevel.RequireUnlessSet(t, testlevel.Release, "undone")
-	fixes := append(planted.Read(t, "testdata/undone-fixes.json"), planted.Read(t, "testdata/write-fixes.json")...)
+	var fixes []planted.Fault
+	for _, file := range []string{"undone-fixes.json", "write-fixes.json", "library-fixes.json"} {
+		fixes = append(fixes, planted.Read(t, "testdata/"+file)...)
+	}
 	for _, f := range fixes {
 		t.Run(f.Name, func(t *testing.T) {
 			if f.Missed != "" {
 				t.Skip("missed: " + f.Missed)
 			}
 			program, out := planted.Build(t, "cmd/tracegen", f.Sources(t)), t.TempDir()
-			for seed := 1; seed <= *undoneSeeds; seed++ {
+			first := max(1, f.FirstSeed)
+			for seed := first; seed < first+*undoneSeeds; seed++ {
 				run := exec.Command(program, "sim", "-programs", f.Programs, "-check", "-exact=false", "-seeds", fmt.Sprint(seed), "-out", out)
 				output, err := run.CombinedOutput()
 				if err == nil {

@@ -1,9 +1,13 @@
 // Command kv is a replicated key-value store with an HTTP interface, built on impl/replicated. Every node
 // serves every request. docs/embedding.md walks through it.
 //
-//	kv -id 1 -dir d1 -addr 127.0.0.1:7071 -http 127.0.0.1:8081 -bootstrap
-//	kv -id 2 -dir d2 -addr 127.0.0.1:7072 -http 127.0.0.1:8082 -join 127.0.0.1:7071
+//	all=127.0.0.1:7071,127.0.0.1:7072,127.0.0.1:7073
+//	kv -id 1 -dir d1 -addr 127.0.0.1:7071 -http 127.0.0.1:8081 -join $all -bootstrap
+//	kv -id 2 -dir d2 -addr 127.0.0.1:7072 -http 127.0.0.1:8082 -join $all -bootstrap
+//	kv -id 3 -dir d3 -addr 127.0.0.1:7073 -http 127.0.0.1:8083 -join $all -bootstrap
 //	curl -X PUT 127.0.0.1:8082/keys/colour -d red
+//
+// Leave -bootstrap out once the cluster exists. Without -join, it would create a second cluster after the loss of a disk.
 //
 // http.go lists the routes. It has no authentication.
 package main
@@ -30,7 +34,7 @@ func main() {
 	flag.IntVar(&cfg.ID, "id", 1, "id of this node")
 	flag.StringVar(&cfg.Dir, "dir", "", "directory for this node's files")
 	flag.StringVar(&cfg.Addr, "addr", "127.0.0.1:7071", "host:port at which the other nodes reach this node")
-	flag.BoolVar(&cfg.Bootstrap, "bootstrap", false, "create a cluster")
+	flag.BoolVar(&cfg.Bootstrap, "bootstrap", false, "create a cluster if all nodes of -join are empty, or at once without -join")
 	flag.Func("join", "join the cluster of these comma-separated `addresses`", func(s string) error {
 		cfg.Join = strings.Split(s, ",")
 		return nil

@@ -38,7 +38,6 @@ func (s *service) start() *service {
 	stop := func() error { cancel(); <-ended; return err }
 	s.stop, s.ended = stop, ended
 	s.t.Cleanup(func() { require.NoError(s.t, stop()) })
-	s.do("GET", "/status", "")
 	return s
 }
 
@@ -72,12 +71,16 @@ func (s *service) do(method, path, body string, headers ...string) string {
 func TestService(t *testing.T) {
 	backups := filepath.Join(t.TempDir(), "backups")
 	start := func(cfg replicated.Config) *service {
-		cfg.Dir, cfg.Addr = t.TempDir(), loopback.Addr(t)
+		cfg.Dir = t.TempDir()
 		return (&service{t: t, cfg: cfg, http: loopback.Addr(t), backups: backups}).start()
 	}
-	one := start(replicated.Config{ID: 1, Bootstrap: true})
-	two := start(replicated.Config{ID: 2, Join: []string{one.cfg.Addr}})
-	three := start(replicated.Config{ID: 3, Join: []string{two.cfg.Addr}})
+	all := []string{loopback.Addr(t), loopback.Addr(t), loopback.Addr(t)}
+	one := start(replicated.Config{ID: 1, Addr: all[0], Join: all, Bootstrap: true})
+	two := start(replicated.Config{ID: 2, Addr: all[1], Join: all, Bootstrap: true})
+	three := start(replicated.Config{ID: 3, Addr: all[2], Join: all, Bootstrap: true})
+	for _, s := range []*service{one, two, three} {
+		s.do("GET", "/status", "") // it answers once it is a voter
+	}
 	require.Equal(t, "200", two.do("PUT", "/keys/colour", "red"))
 	require.Equal(t, "200 red", three.do("GET", "/keys/colour", ""))
 	require.Equal(t, "404 no such key", one.do("GET", "/keys/shape", ""))
@@ -99,7 +102,7 @@ func TestService(t *testing.T) {
 	require.Equal(t, "200", two.do("DELETE", "/keys/colour", ""))
 	require.Equal(t, "200", two.do("POST", "/leave", ""))
 
-	restored := start(replicated.Config{ID: 1, Restore: filepath.Join(backups, "monday")})
+	restored := start(replicated.Config{ID: 1, Addr: loopback.Addr(t), Restore: filepath.Join(backups, "monday")})
 	require.Equal(t, "200 blue", restored.do("GET", "/keys/colour", ""))
 }
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"path"
 	"slices"
 	"strings"
@@ -19,7 +18,8 @@ import (
 )
 
 // Backup writes a verified copy of the state to a new or empty directory, for [Config].Restore. It holds
-// every command that completed before the call. After an error, the directory is empty again.
+// every command that completed before the call. After an error, the directory is empty again. The backup of a
+// [DiskMachine] fails with ErrStopped if the node stops meanwhile.
 func (n *Node) Backup(ctx context.Context, dir string) error {
 	ctx, giveBack := borrow(ctx)
 	defer giveBack()
@@ -31,8 +31,14 @@ func (n *Node) Backup(ctx context.Context, dir string) error {
 	if err != nil {
 		return err
 	}
+	callsMachine := n.machine.OnDisk() && len(before) == 0
+	if callsMachine { // Close waits for the machine's view
+		var cancel context.CancelFunc
+		ctx, cancel = n.untilDone(ctx)
+		defer cancel()
+	}
 	cfg.FS = cancelableFS{fsys, ctx}
-	if n.machine.OnDisk() && len(before) == 0 {
+	if callsMachine {
 		err = n.backupOnDisk(ctx, cfg, dir)
 	} else {
 		_, err = recovery.Backup(cfg, dir)
@@ -40,8 +46,11 @@ func (n *Node) Backup(ctx context.Context, dir string) error {
 	if err == nil || len(before) > 0 {
 		return err
 	}
-	if ctx.Err() != nil { // a failed read looks like damage
-		err = fmt.Errorf("back up to %s: %w", dir, ctx.Err())
+	if cause := ctx.Err(); cause != nil { // a failed read looks like damage
+		if context.Cause(ctx) == ErrStopped {
+			cause = ErrStopped
+		}
+		err = fmt.Errorf("back up to %s: %w", dir, cause)
 	}
 	return errors.Join(err, empty(fsys, dir))
 }
@@ -52,42 +61,34 @@ func (n *Node) backupOnDisk(ctx context.Context, cfg node.Config, dir string) er
 	if err := n.barrier(ctx); err != nil { // the machine must have reached the latest checkpoint
 		return err
 	}
-	type capture struct {
-		index, applied, resultsFrom int64
-		write                       func(io.Writer) error
-		err                         error
-	}
-	captured := make(chan capture)
-	go func() {
-		c := capture{applied: n.node.State().Applied}
-		c.index, c.write, c.err = n.machine.Export()
-		c.resultsFrom = n.resultsFrom()
-		select {
-		case captured <- c:
-		case <-ctx.Done():
-			if c.err == nil {
-				c.write(writerFunc(func([]byte) error { return ctx.Err() })) // so that the machine releases its view
-			}
-		}
-	}()
-	var c capture
-	select {
-	case c = <-captured:
-	case <-ctx.Done():
-		c.err = ctx.Err()
-	}
-	if c.err != nil {
-		return c.err
-	}
-	_, err := recovery.Backup(cfg, dir)
-	if err == nil && n.resultsFrom() > c.applied {
-		err = errors.New("this node fell behind the leader during the backup: try again")
-	}
-	if err != nil || c.index == 0 {
-		c.write(writerFunc(func([]byte) error { return ErrStopped })) // as above
+	state, err := n.capture(ctx)
+	if err != nil {
 		return err
 	}
-	return stage(cfg.FS, path.Join(dir, stateDir), c.index, c.resultsFrom, c.write)
+	defer state.release()
+	if _, err := recovery.Backup(cfg, dir); err != nil {
+		return err
+	}
+	if n.resultsFrom() > state.applied {
+		return errors.New("this node fell behind the leader during the backup: try again")
+	}
+	if state.index == 0 {
+		return nil
+	}
+	return stage(cfg.FS, path.Join(dir, stateDir), state.index, state.resultsFrom, state.writeTo)
+}
+
+// untilDone returns a context that also ends when the node has stopped, with ErrStopped as its cause.
+func (n *Node) untilDone(ctx context.Context) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	go func() {
+		select {
+		case <-n.node.Done():
+			cancel(ErrStopped)
+		case <-ctx.Done():
+		}
+	}()
+	return ctx, func() { cancel(nil) }
 }
 
 // ShortSourceError means that the log in [Config].Restore lacks commands that the [DiskMachine] has executed, or that are

@@ -19,6 +19,7 @@ import (
 //
 // The command follows those that are pending in [Node.Submit]. Once Apply has returned, [Node.QueryStale] includes it.
 func (n *Node) Apply(ctx context.Context, command []byte) (result []byte, err error) {
+	defer func() { n.failedWrites.note(err) }()
 	if err := checkSize(command); err != nil {
 		return nil, err
 	}
@@ -61,7 +62,8 @@ func (n *Node) NewSession(ctx context.Context) (Session, error) {
 // ApplyOnce is [Node.Apply] for a client that retries by itself, at any node. The client numbers its
 // commands in ascending order, and has one pending at a time. Repeating the latest number returns the
 // first result, whatever the command. An earlier number, or an expired session, yields ErrSession.
-func (n *Node) ApplyOnce(ctx context.Context, s Session, seq uint64, command []byte) ([]byte, error) {
+func (n *Node) ApplyOnce(ctx context.Context, s Session, seq uint64, command []byte) (result []byte, err error) {
+	defer func() { n.failedWrites.note(err) }()
 	first, second, _ := strings.Cut(string(s), "-")
 	offset, err1 := strconv.ParseInt(first, 16, 64)
 	nonce, err2 := strconv.ParseUint(second, 16, 64)
@@ -76,7 +78,7 @@ func (n *Node) ApplyOnce(ctx context.Context, s Session, seq uint64, command []b
 		return nil, err
 	}
 	h := session.Header{ID: session.ID{Offset: offset, Nonce: nonce}, Seq: seq, Floor: seq}
-	result, err := n.groups.execute(ctx, ticket, &h, command)
+	result, err = n.groups.execute(ctx, ticket, &h, command)
 	if errors.Is(err, ErrSession) && !errors.Is(err, ErrUnknown) {
 		err = fmt.Errorf("%w (%w)", err, ErrUnknown) // an earlier call may have executed the command
 	}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"math"
 	"net"
@@ -20,25 +19,6 @@ import (
 	"github.com/quorate/quorate/impl/snapshot"
 	"github.com/quorate/quorate/impl/wire"
 )
-
-// StateMachine is the replicated state. It needs no lock: only calls of Query overlap, with each other. A
-// panic in Apply, or an error from Restore, stops the node. A failed snapshot is retried.
-//
-// If a machine also implements [node.Digester], the running nodes compare their states, and so does the check of their
-// recordings. The digest of a [DiskMachine] must leave out its stored results.
-// For that, the nodes need the same [node.Config].TraceKey.
-type StateMachine interface {
-	// Apply executes a committed command, on every node in the same order. It must be deterministic, and
-	// report an invalid command in its result. It may keep the slice.
-	Apply(command []byte) (result []byte)
-	// Query answers a query. It must not change the state.
-	Query(query []byte) (result []byte)
-	// Snapshot captures the state. write runs later, concurrently with Apply, so it needs a copy or an
-	// immutable view.
-	Snapshot() (write func(io.Writer) error, err error)
-	// Restore replaces the whole state by a snapshot.
-	Restore(r io.Reader) error
-}
 
 // Config configures a Node. ID, Dir, Addr and Machine are required. A new directory also needs Bootstrap, Join,
 // both of them, or Restore.

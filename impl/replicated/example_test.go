@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"sync"
 	"time"
 
 	"github.com/anishathalye/porcupine"
@@ -50,7 +51,7 @@ func check(err error) {
 	}
 }
 
-// A cluster grows to three nodes, is used through its followers, hands its leadership over, shrinks, and is
+// A cluster of three nodes is used through its followers, hands its leadership over, shrinks, and is
 // restored from a backup.
 func Example() {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
@@ -69,12 +70,17 @@ func Example() {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 		return must(replicated.Open(ctx, cfg))
 	}
-	first := open(replicated.Config{ID: 0, Bootstrap: true})
-	defer first.Close()
-	second := open(replicated.Config{ID: 1, Join: addrs[:1]})
-	defer second.Close()
-	third := open(replicated.Config{ID: 2, Join: addrs[:1]})
-	defer third.Close()
+	// With Bootstrap and the same Join on all nodes, none creates a cluster unless all are empty. So they must open together.
+	nodes := make([]*replicated.Node, 3)
+	var opening sync.WaitGroup
+	for id := range nodes {
+		opening.Go(func() { nodes[id] = open(replicated.Config{ID: id, Bootstrap: true, Join: addrs[:3]}) })
+	}
+	opening.Wait()
+	for _, n := range nodes {
+		defer n.Close()
+	}
+	first, second, third := nodes[0], nodes[1], nodes[2]
 
 	fmt.Printf("apply: %s\n", must(second.Apply(ctx, []byte("5"))))
 	future := second.Submit(ctx, []byte("2"))
@@ -102,6 +108,41 @@ func Example() {
 	// again: 17
 	// voters: 2
 	// restored: 17
+}
+
+// schedule takes one decision, if this node leads.
+func schedule(ctx context.Context, n *replicated.Node, decide func(state []byte) (command []byte)) error {
+	s := n.Status()
+	if s.Leader != s.ID {
+		return nil
+	}
+	state, err := n.Query(ctx, nil) // includes all commands of earlier leaders
+	if err != nil {
+		return err
+	}
+	_, err = n.ApplyAsLeader(ctx, s.Epoch, decide(state)) // fails with ErrNotLeader in any other epoch
+	return err
+}
+
+// The leader doubles the sum.
+func ExampleNode_ApplyAsLeader() {
+	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
+	defer cancel()
+	dir := must(os.MkdirTemp("", "example"))
+	defer os.RemoveAll(dir)
+	addr, release, err := loopback.Hold()
+	check(err)
+	defer release()
+	n := must(replicated.Open(ctx, replicated.Config{
+		Dir: dir, Addr: addr, Machine: new(counter), Logger: slog.New(slog.DiscardHandler),
+		Bootstrap: true, Join: []string{addr},
+	}))
+	defer n.Close()
+
+	must(n.Apply(ctx, []byte("21")))
+	check(schedule(ctx, n, func(sum []byte) []byte { return sum }))
+	fmt.Printf("%s\n", must(n.Query(ctx, nil)))
+	// Output: 42
 }
 
 func simulate(seed uint64, machine func() replicated.StateMachine) (simtest.Report, error) {

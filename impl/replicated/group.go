@@ -19,15 +19,15 @@ import (
 
 // groups holds the state that the groups of a node share.
 type groups struct {
-	n       *Node
-	pacer   pacer
-	active  atomic.Int32  // the groups that have users
-	spare   sync.Pool     // of *groupBuffers
-	opening chan struct{} // holds a token while the session is being opened
+	n      *Node
+	pacer  pacer
+	active atomic.Int32 // the groups that have users
+	spare  sync.Pool    // of *groupBuffers
 
 	mu      sync.Mutex // guards the following fields, and every group until it is done
 	open    *group     // the group that takes callers, or nil
 	session ownSession
+	opening *Future // not nil while the session is being opened
 }
 
 type group struct {
@@ -171,28 +171,41 @@ func (q *groups) startGroup(first context.Context) *group {
 	return g
 }
 
-// openSession opens the node's own session, unless another caller has.
+// openSession waits until the node's own session is open. The opening belongs to no caller: under steady load, the one that
+// has waited longest would always have too little time left.
 func (q *groups) openSession(ctx context.Context) error {
+	opening := q.beginOpening()
+	if opening == nil {
+		return nil
+	}
 	select {
-	case q.opening <- struct{}{}:
-		defer func() { <-q.opening }()
+	case <-opening.Done():
+		return opening.err
 	case <-ctx.Done():
 		return q.n.notProposed(ctx.Err())
 	}
-	q.mu.Lock()
-	isOpen := q.session.open
-	q.mu.Unlock()
-	if isOpen {
-		return nil
-	}
-	id, err := q.n.openSession(ctx)
-	if err != nil {
-		return err
-	}
+}
+
+// beginOpening returns the opening of the session, which may have begun earlier, or nil if the session is open.
+func (q *groups) beginOpening() *Future {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.session.begin(id)
-	return nil
+	if q.session.open || q.opening != nil {
+		return q.opening
+	}
+	opening := new(Future)
+	q.opening = opening
+	go func() {
+		defer opening.complete()
+		id, err := q.n.openSession(context.Background()) // it ends when the node stops
+		q.mu.Lock()
+		defer q.mu.Unlock()
+		q.opening, opening.err = nil, err
+		if err == nil {
+			q.session.begin(id)
+		}
+	}()
+	return opening
 }
 
 // hasRoom reports whether the group with another command fits into one call to a leader of any version.

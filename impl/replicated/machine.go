@@ -12,6 +12,7 @@ type machine struct{ n *Node }
 
 func (m machine) Apply(b node.Batch) error {
 	<-m.n.started
+	m.n.rollback.before(b, m.n.machine)
 	return m.metered(func() error { return m.each(b, m.n.machine.Apply) })
 }
 
@@ -98,6 +99,7 @@ func (n *Node) deferSnapshot() {
 
 func (m machine) Load(r node.SnapshotReader) error {
 	<-m.n.started
+	m.n.rollback.noteLoad()
 	m.n.appliedTo = r.ID().End
 	if m.n.machine.OnDisk() {
 		if err := m.n.loadOnDisk(r, m.n.untilStopped(r)); err != nil {

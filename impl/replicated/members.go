@@ -34,11 +34,14 @@ type Status struct {
 	Directory string
 	// Leader is -1 if none is known.
 	Leader int
+	// Epoch numbers the elections. At most one node leads in each, and a later leader has a higher one. See
+	// [Node.ApplyAsLeader].
+	Epoch  int
 	Voters []Member
 	// Applied is the log offset up to which this node's machine has applied commands.
 	Applied int64
 	// Trouble explains why the node has no leader or does not catch up, once that is known. It also reports a
-	// machine that is stalled, and a snapshot that has failed.
+	// machine that is stalled, a snapshot that has failed, and why all recent writes or reads have failed.
 	Trouble string
 }
 
@@ -47,7 +50,7 @@ func (n *Node) Status() Status {
 	state := n.node.State()
 	s := Status{
 		ID: int(state.ID), Directory: metaprops.DirectoryID(n.cfg.Directory).String(), Leader: leaderOf(state), Applied: state.Applied,
-		Trouble: n.trouble(),
+		Epoch: int(state.Epoch), Trouble: cmp.Or(n.trouble(), n.callsTrouble()),
 	}
 	for _, v := range driver.Voters(state.VoterSet.Voters) {
 		m := Member{ID: int(v.ID), Directory: metaprops.DirectoryID(v.Directory).String()}
@@ -60,19 +63,18 @@ func (n *Node) Status() Status {
 }
 
 // Leaders yields the leader that this node knows, or -1, at once and then after each change, until the context ends
-// or the node stops. It skips changes while the caller is busy. Like Status it may be out of date, so two nodes can
-// each be told that they lead: it is no lock.
+// or the node stops. It skips changes while the caller is busy. If it then yields the same leader again, that node's
+// leadership was interrupted, and others may have led. Like Status it may be out of date, so two nodes can each be told that
+// they lead: only [Node.ApplyAsLeader] rules out a write of the earlier one.
 func (n *Node) Leaders(ctx context.Context) iter.Seq[int] {
 	return func(yield func(int) bool) {
-		for last := -2; ctx.Err() == nil && !n.node.Stopping(); {
-			n.observeLeader()
-			n.mu.Lock()
-			leadership, leader := n.leadership, n.term.leader
-			n.mu.Unlock()
-			if leader != last && !yield(leader) {
+		for last := (term{leader: -2}); ctx.Err() == nil && !n.node.Stopping(); {
+			leadership, now := n.observeLeader()
+			staysWithoutLeader := now.leader == -1 && last.leader == -1
+			if now != last && !staysWithoutLeader && !yield(now.leader) {
 				return
 			}
-			last = leader
+			last = now
 			select {
 			case <-leadership.Done():
 			case <-ctx.Done():
@@ -162,7 +164,7 @@ func (n *Node) changeVoters(ctx context.Context, k kind, c change) error {
 }
 
 func (n *Node) join(ctx context.Context) error {
-	if err := n.barrier(ctx); err != nil {
+	if err := n.catchUp(ctx); err != nil {
 		return fmt.Errorf("catch up with the cluster: %w", err)
 	}
 	if err := n.changeVoters(ctx, kindAdd, change{ID: n.cfg.ID, Directory: n.cfg.Directory, Addr: n.cfg.Advertised}); err != nil {

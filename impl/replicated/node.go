@@ -31,6 +31,8 @@ var (
 	ErrTooLarge = errors.New("the limit of 4 MiB is exceeded")
 	// ErrNoMajority means that a change of the voters was refused, because too few of the remaining ones are running.
 	ErrNoMajority = node.ErrNoMajority
+	// ErrNotLeader means that the node does not lead in the epoch that [Node.ApplyAsLeader] was given.
+	ErrNotLeader = node.ErrNotLeader
 	// ErrSession means that the session has expired, never existed, or has moved past the sequence number.
 	ErrSession = errors.New("the session cannot execute the command")
 )
@@ -56,15 +58,16 @@ type Node struct {
 	leaderCost           atomic.Int64 // as the leader has reported it to this follower, or 0
 	leaderTakesLongCalls atomic.Bool  // as its last response has shown
 
-	stall atomic.Pointer[string] // explains a stall of the machine, or is nil
-	// QueryStale waits until the machine has reached replayTo.
-	replayTo int64
-	source   source
-	replayed atomic.Bool
-	// lostRecords is set from a first start with a floor until QueryStale has seen the log refilled.
-	lostRecords atomic.Bool
-	// It also waits until the machine has reached acknowledged, the end of the commands whose results it has lagged behind.
-	acknowledged atomic.Int64
+	stall  atomic.Pointer[string] // explains a stall of the machine, or is nil
+	local  localReads
+	source source
+	// Each counts the failures of one kind of call, since its last success.
+	failedWrites, failedReads failures
+
+	callers callers
+	// callerIsStuck is set before done is closed, if Close has given up on one of their calls.
+	callerIsStuck atomic.Bool
+	rollback      *rollback
 
 	appliedTo        int64 // the end of the last batch or snapshot that the machine was given; only its goroutine uses it
 	checkpoints      checkpoints
@@ -89,8 +92,10 @@ func (n *Node) log() *slog.Logger {
 	return cmp.Or(n.cfg.Logger, slog.Default()).With("node", int(n.cfg.ID))
 }
 
-// Close stops the node, which stays a member. A leader resigns first. If a call of the machine does not
-// return within two seconds, Close releases the directory and the address anyway, and returns an error.
+// Close stops the node, which stays a member. A leader resigns first. Once Close has returned nil, no method of the machine
+// runs, so its storage may be closed. Only a later [Node.QueryStale] calls it again.
+//
+// If a method does not return within two seconds, Close releases the directory and the address anyway, and returns an error.
 func (n *Node) Close() error {
 	n.node.Close()
 	<-n.done
@@ -112,7 +117,14 @@ func (n *Node) closeWithin(ctx context.Context) error {
 func (n *Node) Done() <-chan struct{} { return n.done }
 
 // Err returns the failure that stopped the node, or nil.
-func (n *Node) Err() error { return n.node.Err() }
+func (n *Node) Err() error {
+	err := n.node.Err()
+	if n.callerIsStuck.Load() {
+		err = errors.Join(err, fmt.Errorf("the node has stopped, but %w from a query or a backup within %v, which may still be running",
+			node.ErrMachineBusy, n.cfg.MachineTimeout))
+	}
+	return err
+}
 
 // Snapshot takes a snapshot on this node now, and returns when it is durable or has failed.
 func (n *Node) Snapshot(ctx context.Context) error {
@@ -129,8 +141,8 @@ func (n *Node) currentLeadership() context.Context {
 	return n.leadership
 }
 
-// observeLeader ends the current leadership if the leader or the epoch has changed.
-func (n *Node) observeLeader() {
+// observeLeader ends the current leadership if the leader or the epoch has changed. It returns the one that follows.
+func (n *Node) observeLeader() (context.Context, term) {
 	n.mu.Lock()
 	s := n.node.State()
 	now := term{leaderOf(s), s.Epoch}
@@ -143,10 +155,12 @@ func (n *Node) observeLeader() {
 		n.endLeadership()
 		n.leadership, n.endLeadership = context.WithCancel(context.Background())
 	}
+	leadership := n.leadership
 	n.mu.Unlock()
 	if changed && now.leader >= 0 {
 		n.log().Info("new leader", "leader", now.leader, "epoch", int(now.epoch))
 	}
+	return leadership, now
 }
 
 // term is a leader, or -1, with its epoch.

@@ -15,17 +15,15 @@ import (
 	"github.com/quorate/quorate/impl/replicated/internal/session"
 )
 
-const (
-	// machineTimeout is how long Close waits for a call of the machine.
-	machineTimeout = 2 * time.Second
-	// abortTimeout is how long a failed Open waits for the node to close. It is shorter, since the caller's
-	// context may have ended.
-	abortTimeout = 1500 * time.Millisecond
-)
+// machineTimeout is how long Close waits for a call of the machine.
+const machineTimeout = 2 * time.Second
 
 // Open starts a node, and restores its machine from the latest snapshot. If the node joins a cluster, Open returns
 // when it has caught up and become a voter. A restart does not wait for other nodes, unless it needs them to repair
 // a damaged file. ctx limits only the call.
+//
+// After an error, Open may be repeated with the same Config. A machine in memory is restored to its first state for that,
+// if it has executed commands. The next call waits until the failed one no longer uses the machine.
 func Open(ctx context.Context, cfg Config) (*Node, error) {
 	ctx, giveBack := borrow(ctx)
 	defer giveBack()
@@ -40,8 +38,11 @@ func open(ctx context.Context, cfg Config) (*Node, error) {
 	if err := cmp.Or(cfg.check(), ctx.Err()); err != nil {
 		return nil, err
 	}
+	if err := awaitFailedOpen(ctx, &cfg); err != nil {
+		return nil, err
+	}
 	n := &Node{cfg: cfg.node(), observer: cfg.Observer, machine: session.New(cfg.Machine), started: make(chan struct{}), done: make(chan struct{})}
-	n.groups.opening, n.window = make(chan struct{}, 1), flow.NewWindow()
+	n.window, n.callers.idle, n.rollback = flow.NewWindow(), make(chan struct{}), newRollback(cfg.Machine)
 	n.stream.n, n.groups.n = n, n
 	n.reads.call, n.writes.call = n.callInLeadership, n.callInLeadership
 	n.leadership, n.endLeadership = context.WithCancel(context.Background())
@@ -70,6 +71,7 @@ func open(ctx context.Context, cfg Config) (*Node, error) {
 		n.endLeadership()
 		n.mu.Unlock()
 		p.unregister()
+		n.awaitCallers()
 		close(n.done)
 	}()
 	go n.watch()
@@ -81,11 +83,16 @@ func open(ctx context.Context, cfg Config) (*Node, error) {
 		err = endRestore(fileSystem(&n.cfg), cfg.Dir)
 	}
 	if err != nil {
-		closing, cancel := context.WithTimeout(context.Background(), abortTimeout)
-		defer cancel()
-		return nil, errors.Join(err, n.closeWithin(closing))
+		return nil, errors.Join(err, n.abortOpen(&cfg))
 	}
+	n.rollback.forget()
 	return n, nil
+}
+
+// catchUp waits until the machine has executed the cluster's commands, for Open.
+func (n *Node) catchUp(ctx context.Context) error {
+	n.rollback.admitCommands()
+	return n.barrier(ctx)
 }
 
 // awaitReady waits until the machine is restored, and a new node has joined its cluster.
@@ -103,7 +110,7 @@ func (n *Node) awaitReady(ctx context.Context, cfg *Config, d directory) error {
 	case (d.joining || rejoins) && !cfg.Observer:
 		return n.join(ctx)
 	case d.joining && d.isNew:
-		return n.barrier(ctx)
+		return n.catchUp(ctx)
 	case d.isNew && cfg.Bootstrap && len(cfg.sortedJoin()) > 1:
 		// If the only voter acknowledged a command and lost its disk, all nodes would be empty again.
 		return n.await(ctx, "another node to join", func(s node.State) bool { return len(s.VoterSet.Voters) > 1 })
@@ -124,6 +131,7 @@ func (n *Node) useMachine(m StateMachine) (err error) {
 	}
 	if user, ok := m.(BatchMachine); ok {
 		n.cfg.Machine = groupMachine{machine{n}, user}
+		n.meter.HasFixedTime = true
 	}
 	return nil
 }

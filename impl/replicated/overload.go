@@ -81,6 +81,19 @@ func (n *Node) measureTrip() {
 	}
 }
 
+// isTooMuchWork reports whether this leader must divide a batch of commands, for which all other callers would wait. A
+// BatchMachine would pay a transaction for each part, which would raise the cost and so cause more parts.
+func (n *Node) isTooMuchWork(commands int) bool {
+	if commands <= flow.MinCommands || n.meter.HasFixedTime {
+		return false
+	}
+	work := time.Duration(commands) * n.meter.Cost()
+	if !flow.ExceedsBudget(work, n.window.Trip()) { // this spares most batches the question to the node's loop
+		return false
+	}
+	return flow.ExceedsBudget(work, n.node.Node().CommitLatency())
+}
+
 // overloaded reports whether this node's machine is too far behind for another command.
 func (n *Node) overloaded(s *node.State) bool {
 	behind := int64(s.HighWatermark) - s.Applied

@@ -104,7 +104,7 @@ func (p *program) prepareFirst(ctx context.Context, d *directory) (err error) {
 		return err
 	}
 	committed, err := driver.ReadCommitted(fileSystem(&n.cfg), path.Join(p.cfg.Dir, metadata.LogDir))
-	n.replayTo = max(int64(committed), 1)
+	n.local.replayTo = max(int64(committed), 1)
 	return err
 }
 
@@ -138,9 +138,9 @@ func (p *program) Started(started *node.Node) {
 	}
 	n := p.n
 	if s := started.State(); n.isOnlyVoter(s) {
-		n.replayTo = max(n.replayTo, int64(s.LogEnd)) // the only voter commits its whole log at once
+		n.local.replayTo = max(n.local.replayTo, int64(s.LogEnd)) // the only voter commits its whole log at once
 	}
-	n.lostRecords.Store(started.State().Floor != core.Position{})
+	n.local.lostRecords.Store(started.State().Floor != core.Position{})
 	if p.tracker != nil {
 		p.tracker.Watch(n.node.Network)
 	}

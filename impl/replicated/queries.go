@@ -2,28 +2,31 @@ package replicated
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"fmt"
-	"sync/atomic"
 	"time"
 
-	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/replicated/internal/session"
 )
 
 // Query answers a query from this node's machine, after the machine has applied every command that completed before
 // the call. It is linearizable, and writes nothing to the log. If ctx ends, the machine's Query may still be running.
-func (n *Node) Query(ctx context.Context, query []byte) ([]byte, error) {
+func (n *Node) Query(ctx context.Context, query []byte) (result []byte, err error) {
+	defer func() { n.failedReads.note(err) }()
 	if err := n.barrier(ctx); err != nil {
 		return nil, err
 	}
+	if !n.callers.begin() {
+		return nil, ErrStopped
+	}
 	view, err := n.machine.View(ctx)
 	if err != nil {
+		n.callers.end()
 		return nil, n.withTrouble(err)
 	}
 	if ctx.Done() == nil {
+		defer n.callers.end()
 		return answerQuery(view, query)
 	}
 	type outcome struct {
@@ -35,6 +38,7 @@ func (n *Node) Query(ctx context.Context, query []byte) ([]byte, error) {
 	go func() {
 		var o outcome
 		defer func() { o.panicked = recover(); done <- o }()
+		defer n.callers.end()
 		o.result, o.err = answerQuery(view, query)
 	}()
 	select {
@@ -45,80 +49,6 @@ func (n *Node) Query(ctx context.Context, query []byte) ([]byte, error) {
 		return o.result, o.err
 	case <-ctx.Done():
 		return nil, fmt.Errorf("%w: the state machine has not returned from Query", ctx.Err())
-	}
-}
-
-// QueryStale answers a query from this node's machine, even without a leader. The answer may be arbitrarily stale,
-// but includes every command whose result this node has returned. After a restart it includes the commands that the node knew to be committed, which after a crash may lack
-// those of the last second.
-//
-// It waits for no other node, but up to a fetch timeout for a machine that is busy or replays the log. Then it
-// fails with ErrBusy, as it does while a restarted node fetches the records that damage has cost it.
-func (n *Node) QueryStale(query []byte) ([]byte, error) {
-	if n.lostRecords.Load() {
-		// The node's former commits are among the records that a leader sends it up to its floor.
-		if s := n.node.State(); s.Floor != (core.Position{}) || s.HighWatermark < 0 || !n.acknowledge(int64(s.HighWatermark)) {
-			return nil, n.withTrouble(fmt.Errorf("%w: the node has not fetched its lost records again", ErrBusy))
-		}
-		n.lostRecords.Store(false)
-	}
-	acknowledged := n.acknowledged.Load()
-	if n.replayed.Load() && acknowledged == 0 {
-		if view, ok := n.machine.TryView(); ok {
-			return answerQuery(view, query)
-		}
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), n.stallTimeout())
-	defer cancel()
-	if needed := max(n.replayTo, acknowledged); !n.replayed.Load() || acknowledged > 0 {
-		if err := n.node.WaitApplied(ctx, needed); err == ErrStopped {
-			return nil, err
-		} else if err != nil {
-			return nil, n.withTrouble(fmt.Errorf("%w: the state machine has applied the log only up to offset %d of %d", ErrBusy, n.node.State().Applied, needed))
-		}
-		n.replayed.Store(true)
-		n.acknowledged.CompareAndSwap(acknowledged, 0)
-	}
-	view, err := n.machine.View(ctx)
-	if err != nil {
-		return nil, fmt.Errorf("%w: the state machine has not returned from %s", ErrBusy, cmp.Or(n.machine.Call(), "a call"))
-	}
-	return answerQuery(view, query)
-}
-
-// awaitOwn waits until local reads include the commands that the leader's machine had at an offset. If this node's
-// machine is stalled or ctx ends, it is enough that the node can acknowledge them.
-func (n *Node) awaitOwn(ctx context.Context, offset int64) error {
-	if offset == 0 || n.node.State().Applied >= offset {
-		return nil
-	}
-	if isKnownToLag := n.stall.Load() != nil || n.acknowledged.Load() > n.node.State().Applied; !isKnownToLag {
-		ctx, cancel := context.WithTimeout(ctx, n.stallTimeout()/4)
-		defer cancel()
-		if n.node.WaitApplied(ctx, offset) == nil {
-			return nil
-		}
-	}
-	if n.await(ctx, "the commit", func(node.State) bool { return n.acknowledge(offset) }) != nil {
-		return n.opError(cmp.Or(ctx.Err(), ErrStopped), reasonCommitUnknown, true)
-	}
-	return nil
-}
-
-// acknowledge makes QueryStale wait until the machine has reached an offset. It refuses if the machine would need
-// another node for that.
-func (n *Node) acknowledge(offset int64) bool {
-	if committedAt(n.node.State()) < offset {
-		return false
-	}
-	raise(&n.acknowledged, offset)
-	return true
-}
-
-// raise stores an offset, unless a higher one is stored. Calls can end in another order than that of the log.
-func raise(highest *atomic.Int64, offset int64) {
-	for old := highest.Load(); old < offset && !highest.CompareAndSwap(old, offset); {
-		old = highest.Load()
 	}
 }
 

@@ -82,17 +82,15 @@ func (n *Node) serveAll(ctx context.Context, requests []message) []message {
 	return responses
 }
 
-// serveInOrder proposes the commands at some indexes in their order, in as few batches as possible, and sets their responses.
-// It proposes none after one that must be retried.
+// serveInOrder proposes the commands at some indexes in their order, in as few batches as the limits allow, and sets their
+// responses. It proposes none after one that must be retried.
 func (n *Node) serveInOrder(ctx context.Context, requests []message, indexes []int, responses []message) {
-	refuse := func(indexes []int, why string) {
-		refusal := failure(kindRetry, "%s", why)
-		for _, i := range indexes {
-			responses[i] = refusal
-		}
-	}
 	if n.overloaded(new(n.node.State())) {
-		refuse(indexes, reasonOverloaded)
+		refuse(indexes, responses, reasonOverloaded)
+		return
+	}
+	if n.isTooMuchWork(len(indexes)) {
+		n.serveHalves(ctx, requests, indexes, responses)
 		return
 	}
 	records := make([][]byte, len(indexes))
@@ -100,13 +98,8 @@ func (n *Node) serveInOrder(ctx context.Context, requests []message, indexes []i
 		records[k] = requests[i].body
 	}
 	base, _, err := n.node.Propose(ctx, records)
-	if half := len(indexes) / 2; errors.Is(err, node.ErrTooLarge) && half > 0 {
-		n.serveInOrder(ctx, requests, indexes[:half], responses)
-		if responses[indexes[half-1]].asksForRetry() {
-			refuse(indexes[half:], "an earlier command must be retried")
-		} else {
-			n.serveInOrder(ctx, requests, indexes[half:], responses)
-		}
+	if errors.Is(err, node.ErrTooLarge) && len(indexes) > 1 {
+		n.serveHalves(ctx, requests, indexes, responses)
 		return
 	}
 	if err != nil {
@@ -119,6 +112,25 @@ func (n *Node) serveInOrder(ctx context.Context, requests []message, indexes []i
 	n.machine.Results(records, base, func(h session.Header, result []byte, outcome session.Outcome) {
 		responses[indexes[0]], indexes = commandResponse(h, result, outcome), indexes[1:]
 	})
+}
+
+// serveHalves is serveInOrder for one half of the commands after the other. Other callers' commands may come between them.
+func (n *Node) serveHalves(ctx context.Context, requests []message, indexes []int, responses []message) {
+	first, second := indexes[:len(indexes)/2], indexes[len(indexes)/2:]
+	n.serveInOrder(ctx, requests, first, responses)
+	if last := first[len(first)-1]; responses[last].asksForRetry() {
+		refuse(second, responses, "an earlier command must be retried")
+		return
+	}
+	n.serveInOrder(ctx, requests, second, responses)
+}
+
+// refuse asks for a retry of the requests at some indexes.
+func refuse(indexes []int, responses []message, why string) {
+	refusal := failure(kindRetry, "%s", why)
+	for _, i := range indexes {
+		responses[i] = refusal
+	}
 }
 
 func isCommand(record []byte) bool {

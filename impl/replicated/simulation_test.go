@@ -9,6 +9,7 @@ import (
 	"os"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -167,5 +168,40 @@ func TestDocument(t *testing.T) {
 			checked++
 		}
 	}
-	require.Equal(t, 1, checked)
+	require.Equal(t, 2, checked)
+}
+
+// remapping locks like bbolt while its file grows: a command waits until all views are released.
+type remapping struct {
+	counter
+	mapping sync.RWMutex
+}
+
+func (r *remapping) Apply(command []byte) []byte {
+	r.mapping.Lock()
+	defer r.mapping.Unlock()
+	return r.counter.Apply(command)
+}
+
+func (r *remapping) Snapshot() (func(io.Writer) error, error) {
+	r.mapping.RLock()
+	write, err := r.counter.Snapshot()
+	return func(w io.Writer) error {
+		defer r.mapping.RUnlock()
+		return write(w)
+	}, err
+}
+
+func TestSimulationReleasesViewsForACommand(t *testing.T) {
+	t.Parallel()
+	var all []*remapping
+	report, err := simtest.Run(increments(1, func() replicated.StateMachine {
+		all = append(all, new(remapping))
+		return all[len(all)-1]
+	}))
+	require.NoError(t, err)
+	require.NotEmpty(t, report.History)
+	for _, m := range all {
+		require.True(t, m.mapping.TryLock(), "a view is still open")
+	}
 }

@@ -55,7 +55,6 @@ type stream struct {
 type streamBatch struct {
 	entries []*entry
 	ticket  flow.Ticket
-	isFull  bool // the machine has had no room for more
 	// waiting counts the entries that have not ended. The context ends when none is left.
 	waiting int
 	ctx     context.Context
@@ -120,8 +119,7 @@ func (s *stream) sendBatch(first *entry) {
 	if !first.ended {
 		s.fill(b, first)
 	}
-	b.isFull = b.ticket.Full() || len(b.entries) >= s.workLimit()
-	if b.isFull { // both limits depend on the round trip
+	if b.ticket.Full() { // the window's size depends on the round trip
 		go s.n.measureTrip()
 	}
 	began := time.Now()
@@ -138,7 +136,7 @@ func (s *stream) sendBatch(first *entry) {
 
 // fill moves commands from the queue to a batch, whose ticket covers the first, and numbers them.
 func (s *stream) fill(b *streamBatch, first *entry) {
-	size, limit := 0, min(s.batchLimit(), s.workLimit())
+	size, limit := 0, s.batchLimit()
 	for next := first.queued; next != nil && len(b.entries) < limit; {
 		e := next.Value.(*entry)
 		next = next.Next()
@@ -158,13 +156,6 @@ func (s *stream) fill(b *streamBatch, first *entry) {
 	}
 }
 
-// workLimit returns how many commands the machine executes in [flow.Backlog] and two round trips. One batch at a time then
-// keeps it busy for two thirds of the time. More would gain little, and all other callers wait for the whole batch.
-func (s *stream) workLimit() int {
-	trip := min(s.trip, s.n.window.Trip()) // the one includes the machine's work, and the other perhaps a new connection
-	return max(2, int((flow.Backlog+2*trip)/max(s.n.cost(), 1)))
-}
-
 // batchLimit returns the most commands to send at once. A long batch saves only round trips. It commits the machine to
 // more work than was measured, and every replica keeps all of its results.
 func (s *stream) batchLimit() int {
@@ -180,9 +171,9 @@ func (s *stream) measure(b *streamBatch, took time.Duration) {
 	const maxSlowdown = 16 // the time may include an election
 	work := time.Duration(len(b.entries)) * s.n.cost()
 	trip := s.n.window.Trip()
-	took -= max(0, trip-work/2) // the first batches are shorter than workLimit will allow, and so spend more time in transit
+	took -= max(0, trip-work/2) // the first batches are shorter than the window will allow, and so spend more time in transit
 	slowdown := min(float64(took)/float64(max(work, 1)), maxSlowdown)
-	machineIsLimit := b.isFull && trip > 0 && work >= flow.Backlog/4
+	machineIsLimit := b.ticket.Full() && trip > 0 && work >= flow.Backlog/4
 	if slowdown < s.slowdown {
 		s.slowdown -= (s.slowdown - slowdown) / 16 // one quick batch must not admit a long queue
 	} else if machineIsLimit {
@@ -205,7 +196,8 @@ func (s *stream) send(b *streamBatch) error {
 		defer s.mu.Unlock()
 		for unopened == nil && slices.ContainsFunc(b.entries, (*entry).needsResponse) {
 			if !s.isOpen {
-				s.unlocked(func() { s.session, unopened = s.n.openSession(b.ctx) })
+				// The commands behind this batch need the session too, so its callers' deadlines must not end the opening.
+				s.unlocked(func() { s.session, unopened = s.n.openSession(context.Background()) })
 				s.isOpen = unopened == nil
 			} else if !s.attempt(b) {
 				return false

@@ -109,6 +109,13 @@ func (s *stream) follow(ctx context.Context, command []byte) (f *Future, joined 
 	return s.add(ctx, joinedApply, command), true
 }
 
+// awaitTurn returns a future that succeeds when no earlier submission can be executed any more.
+func (s *stream) awaitTurn(ctx context.Context) *Future {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.add(ctx, waitingApply, nil)
+}
+
 // add queues an entry. The caller holds the lock.
 func (s *stream) add(ctx context.Context, kind entryKind, command []byte) *Future {
 	e := &entry{kind: kind, ctx: ctx, command: command}
@@ -200,6 +207,7 @@ func (s *stream) end(e *entry) {
 	if e.kind == submission {
 		s.submitted.Add(-1)
 		s.submittedBytes -= len(e.command)
+		s.n.failedWrites.note(e.err)
 	}
 	e.ended = true
 	e.ctx, e.command, e.watch, e.queued, e.batch = nil, nil, nil, nil, nil

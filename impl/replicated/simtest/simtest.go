@@ -8,7 +8,9 @@
 //
 // A seed determines the faults and the clients' choices. Go schedules the nodes' goroutines, so two runs of a seed
 // can differ, and an error lists what happened. All functions of a [Config], and the machines, are called one at a
-// time on the caller's goroutine, where they see the real clock.
+// time on the caller's goroutine, where they see the real clock. The exception serves databases whose writes wait for their open
+// views: if a call takes a second, the functions that Snapshot has returned are called beside it, as a real node would.
+// A call that has not returned after ten seconds is logged with its stack.
 package simtest
 
 import (
@@ -155,10 +157,12 @@ func runBeside(program *embedded.Program, cfg simcluster.Config) (run *simcluste
 		defer close(calls)
 		run = simcluster.Run(cfg, program)
 	}()
+	w := newWatchdog(program.ReleaseViews)
 	for call := range calls {
-		call()
+		w.watch(call)
 		returned <- struct{}{}
 	}
+	program.ReleaseViews() // a database may wait for them when it is closed
 	return run
 }
 

@@ -30,6 +30,8 @@ type Fault struct {
 	Missed string
 	// Edits are applied in order. Old must occur exactly once in File, which is a path in the main module.
 	Edits []struct{ File, Old, New string }
+	// FirstSeed is where the search for a failing run begins, if the fault shows in few.
+	FirstSeed int
 }
 
 // Read returns the faults of a list.

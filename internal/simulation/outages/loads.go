@@ -31,6 +31,8 @@ func (t *table) addLoads() {
 			}
 		}
 	}
+	t.addDatabases()
+	t.addDistantImports()
 	var everybody []callers
 	for _, m := range []method{apply, submit, query, queryStale} {
 		for _, at := range []place{theLeader, theFollower} {
@@ -39,6 +41,36 @@ func (t *table) addLoads() {
 	}
 	t.add("embedded/3/*/load-random-faults", load(10*second, randomFaults(5), everybody...))
 	t.change("*/*/*/load-*", limit(BrokenPromises, 0))
+}
+
+// addDatabases adds the rows of a BatchMachine, whose fixed time for a transaction does not count as the cost of its commands.
+func (t *table) addDatabases() {
+	add := func(m method, name string, own callers, option option, others ...callers) {
+		rows := loadRows{t, m, theLeader}
+		rows.add("batches-"+name, load(4*second, healthy, append(others, rows.own(own))...), option)
+	}
+	steady := callers{perSecond: 400, timeout: second}
+	add(apply, "slow", steady, transactions(50*ms, 50*ms))
+	add(apply, "erratic", steady, transactions(20*ms, 180*ms))
+
+	// Single commands cannot tell the two costs apart, so an idle node accepts too long a burst of costly ones.
+	single := callers{perSecond: 20, cost: 10 * ms, timeout: second}
+	burst := callers{method: submit, at: theLeader, burst: 1000, cost: 10 * ms, from: second, timeout: time.Minute, isBackground: true}
+	add(apply, "beside-costly-burst", single, transactions(ms, ms), burst)
+
+	twiceTooMany := callers{method: apply, at: theLeader, perSecond: 400, cost: 5 * ms, timeout: 2 * second, isBackground: true}
+	add(query, "overload", callers{perSecond: 20}, transactions(20*ms, 20*ms), twiceTooMany)
+}
+
+// addDistantImports adds the rows in which only the node that submits a job is far away. The leader divides its batches, unless
+// it has a BatchMachine.
+func (t *table) addDistantImports() {
+	rows := loadRows{t, apply, theLeader}
+	local := rows.own(callers{perSecond: 50, timeout: 200 * ms})
+	job := callers{method: submit, at: theFollower, burst: 3000, cost: ms, timeout: time.Minute, isBackground: true}
+	scenario := load(4*second, favourite(farAway(300*ms)), local, job)
+	rows.add("beside-distant-import", scenario)
+	rows.add("batches-beside-distant-import", scenario, transactions(ms, ms))
 }
 
 // loadRows adds the rows of one method at one place.

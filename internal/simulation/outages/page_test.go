@@ -80,6 +80,15 @@ var loads = []caption{
 	{"the same, with round trips of 100 ms", "overload-100ms-trips"},
 }
 
+var loadsAtLeader = []caption{
+	{"a distant node submits 3 s of work; deadlines of 200 ms", "beside-distant-import-apply"},
+	{"the same, with a `BatchMachine`", "batches-beside-distant-import-apply"},
+	{"its transactions take 50 ms; 400 calls a second with deadlines of 1 s", "batches-slow-apply"},
+	{"the same, and they take 20 to 180 ms", "batches-erratic-apply"},
+	{"its commands take 10 ms, and 1,000 are submitted at once; deadlines of 1 s", "batches-beside-costly-burst-apply"},
+	{"reads, while it gets twice as many commands as it can execute", "batches-overload-query"},
+}
+
 // page renders the stored results.
 type page struct {
 	t *testing.T
@@ -138,15 +147,21 @@ func (p page) tables() map[string]string {
 		name := "kraftd/3/near/dead-broker-leader-" + fault
 		return []string{p.time(name, Unfenced), p.time(name+"-20s-timeout", Unfenced)}
 	}
-	byOutcome := func(load string) []string {
-		row := "embedded/3/near/load-" + load
-		median := func(m Measure) int {
-			return max(p.worst(row+"-apply-at-follower", m).median, p.worst(row+"-submit-at-follower", m).median)
+	outcomes := []string{"situation", "calls that succeed", "unknown outcomes", "nine in ten return within"}
+	byOutcome := func(endings ...string) func(string) []string {
+		return func(load string) []string {
+			median := func(m Measure) (highest int) {
+				for _, ending := range endings {
+					highest = max(highest, p.worst("embedded/3/near/load-"+load+ending, m).median)
+				}
+				return highest
+			}
+			return []string{fmt.Sprint(100-median(LoadFailed), " %"), fmt.Sprint(median(LoadUnknown), " %"), formatTime(median(LoadLatency))}
 		}
-		return []string{fmt.Sprint(100-median(LoadFailed), " %"), fmt.Sprint(median(LoadUnknown), " %"), formatTime(median(LoadLatency))}
 	}
 	return map[string]string{
-		"loads":      markdown([]string{"situation", "calls that succeed", "unknown outcomes", "nine in ten return within"}, loads, byOutcome),
+		"loads":      markdown(outcomes, loads, byOutcome("-apply-at-follower", "-submit-at-follower")),
+		"batches":    markdown(outcomes, loadsAtLeader, byOutcome("-at-leader")),
 		"nodes":      markdown([]string{"time without a write", "3 near", "5 near", "3 distant", "5 distant"}, faultsOfNodes, byCluster),
 		"links":      markdown(measures, faultsOfLinks, byMeasure),
 		"elections":  markdown(measures, elections, byMeasure),

@@ -83,8 +83,12 @@ func (r *run) form() {
 		r.kraftd, r.Environ = controllers.NewDriver(r.Cluster), []string{"CLUSTER_ID=" + clusterID}
 		r.callers.Service = r.kraftd
 	} else {
-		settings := embedded.Settings{Timeouts: r.timeouts, Concurrent: r.hasReports, Drains: true}
-		r.library = &embedded.Program{Workload: embedded.Checksums(embedded.InMemory), Settings: settings}
+		settings := embedded.Settings{Timeouts: r.timeouts, Concurrent: r.hasReports, Drains: true, Transaction: r.transaction}
+		storage := embedded.InMemory
+		if r.transaction != nil {
+			storage = embedded.InBatches
+		}
+		r.library = &embedded.Program{Workload: embedded.Checksums(storage), Settings: settings}
 		r.library.Attach(r.Cluster)
 		r.callers.Service = r.library
 	}

@@ -17,19 +17,21 @@ type Scenario struct {
 	// Limits holds the promises that every run must keep, and Goals those for the median. They apply beside the measured bounds.
 	Limits, Goals Measures
 
-	isKraftd      bool
-	isDynamic     bool // a quorum of kraftd; an embedded one always is
-	voters        int
-	network       simhost.Network
-	idles         time.Duration // between the formation and the first client
-	mayExit       bool          // the fault may stop its node
-	roundTrip     time.Duration
-	bandwidth     int // bytes per second on each connection; 0: no limit
-	timeouts      simcluster.Timeouts
-	kinds         []simcluster.CallKind
-	oneAtATime    bool // a steady client waits for each call
-	watchesVotes  bool // see hearsNoVotes
-	hasReports    bool // see reportingMachine
+	isKraftd     bool
+	isDynamic    bool // a quorum of kraftd; an embedded one always is
+	voters       int
+	network      simhost.Network
+	idles        time.Duration // between the formation and the first client
+	mayExit      bool          // the fault may stop its node
+	roundTrip    time.Duration
+	bandwidth    int // bytes per second on each connection; 0: no limit
+	timeouts     simcluster.Timeouts
+	kinds        []simcluster.CallKind
+	oneAtATime   bool // a steady client waits for each call
+	watchesVotes bool // see hearsNoVotes
+	hasReports   bool // see reportingMachine
+	// transaction, if not nil, makes the machine a BatchMachine, and draws the time of each transaction.
+	transaction   func(simcluster.Random) time.Duration
 	needsElection bool // a run without one has not had its fault
 	// fault must call [run.begin]. The run ends when it has returned, and lasts has passed since that call.
 	fault func(*run)

@@ -73,6 +73,13 @@ func idles(d time.Duration) option { return func(s *Scenario) { s.idles = d } }
 
 func hasReports(s *Scenario) { s.hasReports = true }
 
+// transactions gives the nodes a BatchMachine, whose transactions take between two times.
+func transactions(least, most time.Duration) option {
+	return func(s *Scenario) {
+		s.transaction = func(r simcluster.Random) time.Duration { return least + r.UpTo(most-least) }
+	}
+}
+
 func needsElection(s *Scenario) { s.needsElection = true }
 
 // mustRecover is for faults that leave a majority of healthy voters connected.

@@ -33,34 +33,6 @@ var KnownFaults = []KnownFault{
 		Program: "volumes", Seeds: []uint64{33},
 	},
 	{
-		Name: "open-repeats-commands", Kind: "repeated", Sign: "after a failed Open",
-		Program: "all", Seeds: []uint64{128014, 128011, 128404, 128431},
-	},
-	{
-		Name: "failed-open-still-runs", Kind: "broken", Sign: "after a failed Open",
-		Program: "all", Seeds: []uint64{128060, 128075, 128086, 128090},
-	},
-	{
-		Name: "calls-outlive-close", Kind: "broken", Sign: "for a caller, although Close has returned",
-		Program: "all", Seeds: []uint64{128042, 128051, 128159, 128222},
-	},
-	{
-		Name: "view-never-released", Kind: "broken", Sign: "has not called the function that Snapshot returned",
-		Program: "memory", Seeds: []uint64{100},
-	},
-	{
-		Name: "session-never-opens", Kind: "starved", Sign: "each has timed out since its start",
-		Program: "all", Seeds: []uint64{128584, 128267, 128458},
-	},
-	{
-		Name: "idle-connections-stay", Kind: "leak", Sign: "that it has opened for steady callers",
-		Program: "memory", Seeds: []uint64{128725},
-	},
-	{
-		Name: "no-batches", Kind: "slow", Sign: "commands in each transaction",
-		Program: "disk", Seeds: []uint64{74},
-	},
-	{
 		Name: "second-listener-unnamed", Kind: "rejected", Sign: "names only one of its two listeners",
 		Program: "kraftd", Seeds: []uint64{3},
 	},

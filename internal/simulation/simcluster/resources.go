@@ -20,7 +20,7 @@ const leakUnits = 15
 const (
 	spareFiles               = 6
 	ownDialed, dialedPerNode = 6, 4
-	// pooledConns is the number of idle connections that a node keeps for forwarded calls.
+	// pooledConns is the number of idle connections that a node keeps for a while, for forwarded calls.
 	pooledConns = 32
 	// nodeGoroutines counts those of package node and its supervisor, the recorder's, and the program's first.
 	nodeGoroutines = 17
@@ -42,7 +42,7 @@ func (c *Cluster) excess(n *Node, programGoroutines, attempts int) error {
 	conns, nodes := u.Dialed+u.Accepted, max(len(c.Nodes), len(n.Peers))
 	ownGoroutines := nodeGoroutines + programGoroutines
 	mostDialed := c.mostDialed(n)
-	if c.hasHadTraffic(n) { // [Cluster.CheckResourcesAtRest] reports these apart
+	if c.hasHadTraffic(n) { // [Cluster.CheckResourcesAtRest] requires them to expire
 		mostDialed += pooledConns
 	}
 	for _, r := range []struct {
@@ -116,6 +116,9 @@ func (c *Cluster) CheckResourcesAtRest(programGoroutines int) {
 	for _, n := range c.Nodes {
 		for {
 			err := errors.Join(c.excess(n, programGoroutines, 1), leftovers(n))
+			if n.Running() && n.Process.Usage().Dialed > c.mostDialed(n) {
+				err = errors.Join(err, fmt.Errorf("node %d keeps the connections that it has opened for steady callers", n.ID))
+			}
 			if err == nil {
 				break
 			}
@@ -123,9 +126,6 @@ func (c *Cluster) CheckResourcesAtRest(programGoroutines int) {
 				c.Failf("leak", "at rest, %v", err)
 			}
 			c.Sleep(c.Unit / 2)
-		}
-		if n.Running() && n.Process.Usage().Dialed > c.mostDialed(n) {
-			c.Reportf("leak", "at rest, node %d keeps the connections that it has opened for steady callers", n.ID)
 		}
 		c.Counts["checked: resources of a node"]++
 	}

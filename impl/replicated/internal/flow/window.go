@@ -1,8 +1,3 @@
-// Package flow limits the commands that a node has in flight, so that an overloaded state machine spends its time
-// on commands whose callers still wait.
-//
-// A command in the log is executed even if its caller has given up. So commands wait before they are proposed, and
-// the log gets only enough to keep the machine busy.
 package flow
 
 import (
@@ -18,14 +13,24 @@ const (
 	MaxBytes = 8 << 20
 	// Backlog is how much work a node's commands may queue at the machine, besides those that travel.
 	Backlog = 50 * time.Millisecond
+	// MinCommands is the size of the smallest window.
+	MinCommands = 2
 	// The window starts small, and doubles per round trip while it is in use, because a burst may cost more than
 	// the earlier commands.
-	minCommands, firstCommands = 2, 64
+	firstCommands = 64
 	// fastGrowth replaces the doubling while the window holds commands back. The first of their burst have been measured by then.
 	fastGrowth = 16
 	// maxLatency bounds the samples of latency, which may include an election.
 	maxLatency = time.Second
 )
+
+// budget returns the work that keeps a machine busy. Commands complete in batches, so one round trip's worth would leave it
+// idle half of the time.
+func budget(trip time.Duration) time.Duration { return Backlog + 3*trip }
+
+// ExceedsBudget reports whether some work is more than a window with a round trip holds, by half. That margin spares the
+// batches of followers whose trip is only a little longer.
+func ExceedsBudget(work, trip time.Duration) bool { return work > budget(trip)*3/2 }
 
 // Window admits commands. It is safe for concurrent use.
 type Window struct {
@@ -144,8 +149,7 @@ func (w *Window) Leave(t Ticket, cost time.Duration) {
 		} else if isCongested || 2*w.commands >= w.limit {
 			w.limit += t.commands
 		}
-		// Commands complete in batches, so one round trip's worth would leave the machine idle half of the time.
-		w.limit = max(minCommands, min(w.limit, int((Backlog+3*max(w.trip, w.commit))/cost)))
+		w.limit = max(MinCommands, min(w.limit, int(budget(max(w.trip, w.commit))/cost)))
 	}
 	w.commands, w.bytes = w.commands-t.commands, w.bytes-t.size
 	w.admit()

@@ -115,7 +115,7 @@ func (m *Machine) Complete(checkpoint func(yield func(record []byte) error) erro
 	return emitData(write, emit)
 }
 
-// Export captures the state of a machine on disk for Import, without the sessions. It may overlap with any method.
+// Export captures the state of the wrapped machine without the sessions, as Import needs it. It may overlap with any method.
 func (m *Machine) Export() (index int64, write func(io.Writer) error, err error) {
 	defer m.exclude(inSnapshot)()
 	if m.broken.Load() {

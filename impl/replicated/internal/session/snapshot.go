@@ -80,10 +80,17 @@ func (m *Machine) Snapshot() (func(emit func(record []byte) error) error, error)
 	parts := m.parts(SnapshotHeader{HasState: true, evicted: m.evicted}.record())
 	return func(emit func([]byte) error) error {
 		if err := emitAll(parts, emit); err != nil {
+			Discard(write, err)
 			return err
 		}
 		return emitData(write, emit)
 	}, nil
+}
+
+// Discard calls the function that the wrapped machine's Snapshot has returned, with a writer that fails. Nothing else tells
+// that machine to release its view.
+func Discard(write func(io.Writer) error, cause error) {
+	write(dataWriter(func([]byte) error { return cause })) // the caller reports the cause
 }
 
 // emitData emits the wrapped machine's snapshot as data parts.
@@ -214,4 +221,13 @@ func (t *table) loadPart(record []byte, data io.Writer) error {
 		return err
 	}
 	return errFormat
+}
+
+// Save writes a snapshot of only the wrapped machine.
+func (m *Machine) Save(w io.Writer) error {
+	_, write, err := m.Export()
+	if err != nil {
+		return err
+	}
+	return write(w)
 }

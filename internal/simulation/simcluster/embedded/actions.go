@@ -63,6 +63,7 @@ func (e *Program) actions() []simcluster.Action {
 		{Name: "restore-survivor", Step: true, Do: e.restoreSurvivor},
 		{Name: "mistake", Step: true, Allowed: isOpen, Do: e.mistake},
 		{Name: "any-calls", OneRunIn: 1, Allowed: isOpen, Do: e.callAnything},
+		{Name: "scheduler", OneRunIn: 1, Do: e.schedule},
 		c.StartTwice(e.openAgain),
 	}...)
 }

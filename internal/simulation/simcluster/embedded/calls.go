@@ -16,13 +16,15 @@ import (
 // Method is a method of a node that takes a command or a query.
 type Method string
 
-// These are the values of Method. Only the clients of a random run have the sessions for applyOnce.
+// These are the values of Method. Only the clients of a random run have the sessions for applyOnce, and the epochs
+// for applyAsLeader.
 const (
-	Apply      Method = "apply"
-	Submit     Method = "submit"
-	Query      Method = "query"
-	QueryStale Method = "stale"
-	applyOnce  Method = "once"
+	Apply         Method = "apply"
+	Submit        Method = "submit"
+	Query         Method = "query"
+	QueryStale    Method = "stale"
+	applyOnce     Method = "once"
+	applyAsLeader Method = "leader"
 )
 
 // Writes reports whether the method takes a command.
@@ -91,6 +93,9 @@ func (e *Program) perform(n *simcluster.Node, series ...*operation) error {
 func (e *Program) send(run context.Context, r *replica, o *operation) (await func()) {
 	ctx, input := r.watch(run, string(o.Method), o.Timeout), o.numbered()
 	e.c.Locked(func() {
+		if o.Method == Apply || o.Method == Submit {
+			o.epoch = r.Status().Epoch
+		}
 		e.ledger.sending(r, o)
 		if o.Method == QueryStale {
 			r.machine.staleCalls++
@@ -110,6 +115,8 @@ func (e *Program) send(run context.Context, r *replica, o *operation) (await fun
 			out.Result, out.Err = r.Apply(ctx, input)
 		case applyOnce:
 			out.Result, out.Err = o.inSession(ctx, r, input)
+		case applyAsLeader:
+			out.Result, out.Err = r.ApplyAsLeader(ctx, o.epoch, input)
 		case Query:
 			out.Result, out.Err = r.Query(ctx, input)
 		case QueryStale:

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// This file checks what docs/embedding.md and the comments of package replicated promise to a machine:
+// This file checks the contract in the comment of [replicated.StateMachine], and those of the interfaces that extend it:
 //
 //   - Only queries overlap, with each other. Those of a ConcurrentMachine also overlap with commands.
 //   - Each function that Snapshot returns is called exactly once, since nothing else can release its view.
@@ -93,13 +93,8 @@ func (m *machine) enter(method string) (leave func()) {
 
 // overlaps ends the run, since the machine's state may now be anything.
 func (m *machine) overlaps(method, running string) {
-	const closingUnits = 15 // the node of a failed Open has closed by then, even if its machine stalls
-	when := ""
-	if m.isReused && m.e.c.Now()-m.openFailedAt < closingUnits*m.e.c.Unit {
-		when = afterFailedOpen
-	}
 	if !m.process.Dead() {
-		m.e.c.Failf(BrokenPromise, "%snode %d calls %s while %s runs", when, m.id, method, running)
+		m.e.c.Failf(BrokenPromise, "node %d calls %s while %s runs", m.id, method, running)
 	}
 }
 
@@ -120,7 +115,7 @@ func (m *machine) closed() {
 		m.outlivesClose(querying)
 	}
 	for _, v := range slices.Clone(m.views) {
-		if v.isCalled || m.isForCaller(writing) {
+		if v.isCalled {
 			m.outlivesClose(writing)
 		} else {
 			m.abandon(v)
@@ -129,16 +124,7 @@ func (m *machine) closed() {
 	m.checkKept(0)
 }
 
-// isForCaller reports whether the node may make a call of the machine for one of its own callers.
-func (m *machine) isForCaller(method string) bool {
-	isPartOfBackup := method == "Snapshot" || method == "Index" || method == writing
-	return method == querying || isPartOfBackup && m.wasBackedUp && m.db.disk != nil
-}
-
 func (m *machine) outlivesClose(method string) {
-	if m.isForCaller(method) {
-		method += " for a caller"
-	}
 	m.breaks("runs %s, although Close has returned", method)
 }
 

@@ -68,11 +68,11 @@ func failureOf(e *Program, script func(caller)) string {
 
 func TestEachPromiseToAMachineCanFail(t *testing.T) {
 	for want, script := range map[string]func(caller){
-		"calls Query while Apply runs":            func(c caller) { during(c.apply, c.query) },
-		"calls Apply while Query runs":            func(c caller) { during(c.slowQuery, c.apply) },
-		"calls StateDigest while Apply runs":      func(c caller) { during(c.apply, c.digest) },
-		"node 1 runs Apply, although Close":       func(c caller) { during(c.apply, c.close) },
-		"runs Query for a caller, although Close": func(c caller) { during(c.slowQuery, c.close) },
+		"calls Query while Apply runs":       func(c caller) { during(c.apply, c.query) },
+		"calls Apply while Query runs":       func(c caller) { during(c.slowQuery, c.apply) },
+		"calls StateDigest while Apply runs": func(c caller) { during(c.apply, c.digest) },
+		"node 1 runs Apply, although Close":  func(c caller) { during(c.apply, c.close) },
+		"node 1 runs Query, although Close":  func(c caller) { during(c.slowQuery, c.close) },
 		"runs Apply, although Close has returned": func(c caller) {
 			c.close()
 			c.apply()
@@ -165,7 +165,7 @@ func TestWritesOfADatabaseWaitForViews(t *testing.T) {
 
 // A new method of a node must be added to the calls of the simulation.
 func TestEveryMethodIsCalled(t *testing.T) {
-	called := append(slices.Collect(maps.Keys(methods)), "Apply", "ApplyOnce", "Submit", "Query", "QueryStale", "Close", "Leave")
+	called := append(slices.Collect(maps.Keys(methods)), "Apply", "ApplyOnce", "ApplyAsLeader", "Submit", "Query", "QueryStale", "Close", "Leave")
 	for m := range reflect.TypeFor[*replicated.Node]().Methods() {
 		assert.Contains(t, called, m.Name)
 	}

@@ -32,6 +32,8 @@ type Settings struct {
 	Concurrent bool
 	// Drains makes the application take no more calls once it begins to close its node.
 	Drains bool
+	// Transaction, if not nil, draws the time that each call with commands takes, however many it has.
+	Transaction func(simcluster.Random) time.Duration
 }
 
 // replica is one run of a node.
@@ -164,7 +166,7 @@ func (e *Program) openNode(running context.Context, cfg replicated.Config, m *ma
 			return opened, err
 		}
 		e.c.Locked(func() {
-			m.isReused, m.openFailedAt = true, e.c.Now()
+			m.isReused = true
 			e.c.Counts["action: repeat a failed Open"]++
 			e.c.Logf("node %d repeats Open after: %v", cfg.ID, err)
 		})

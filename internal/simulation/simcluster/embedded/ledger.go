@@ -37,6 +37,8 @@ type operation struct {
 	// call of Submit has returned its future.
 	at              *replica
 	sent, submitted int
+	// epoch is that of applyAsLeader. For Apply and Submit, it is their node's at the call: no earlier leader gets them.
+	epoch int
 }
 
 func (o *operation) op() Op { return Op{Query: !o.Method.Writes(), Input: o.Input} }
@@ -58,6 +60,8 @@ type ledger struct {
 	ticks int
 	// seen is the highest position that a client has observed.
 	seen int64
+	// ofLatestEpoch is the executed command with the highest epoch, or nil.
+	ofLatestEpoch *operation
 	// recovering is set while a restored node may replace the end of the order.
 	recovering bool
 	// lastRestored has the last command of the state with which each later era began.
@@ -78,7 +82,7 @@ func (l *ledger) sending(r *replica, o *operation) {
 		o.follows = l.seen
 	case QueryStale:
 		o.follows = max(r.seen, r.acknowledged)
-	case Apply, Submit:
+	case Apply, Submit, applyAsLeader:
 		l.ticks++
 		o.at, o.sent = r, l.ticks
 	}
@@ -120,6 +124,7 @@ func (l *ledger) executed(position int64, id int, result []byte) {
 	default:
 		o.position, o.result, o.returned = position, bytes.Clone(result), l.c.Now()
 		l.order = append(l.order, o)
+		l.checkEpoch(o)
 		if r := o.at; r != nil && (r.latest == nil || r.latest.sent < o.sent) {
 			r.latest = o
 		}
@@ -148,7 +153,7 @@ func (l *ledger) answered(o *operation, position int64, result []byte) {
 func (l *ledger) failed(o *operation, out Outcome) {
 	o.outcome = out
 	isDefinite := o.Timeout == 0 || !errors.Is(out.Err, replicated.ErrUnknown)
-	o.refused = isDefinite && (o.Method == Apply || o.Method == Submit)
+	o.refused = isDefinite && o.Method.Writes() && o.Method != applyOnce
 	if o.refused && o.position >= 0 {
 		l.c.Failf("repeated", "command %d was executed, although its error ruled that out: %v", o.id, out.Err)
 	}
@@ -161,6 +166,7 @@ func (l *ledger) truncate(position int64) {
 			o.position = -1
 		}
 	}
+	l.ofLatestEpoch = nil
 	l.order, l.seen = l.order[:min(position, int64(len(l.order)))], min(l.seen, position)
 }
 

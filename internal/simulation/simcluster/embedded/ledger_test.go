@@ -45,6 +45,11 @@ func TestChecksFail(t *testing.T) {
 			l.sending(r, l.operations[0])
 			l.executed(2, 1, nil)
 		},
+		"diverged: command 1 for epoch 1 was executed after command 0 of epoch 2": func(l *ledger) {
+			l.operations[0].epoch = 2
+			l.operations[1].Method, l.operations[1].epoch = applyAsLeader, 1
+			l.executed(2, 1, nil)
+		},
 		"command 0 was executed, although its error ruled that out": func(l *ledger) {
 			l.failed(l.operations[0], Outcome{Err: context.Canceled})
 		},

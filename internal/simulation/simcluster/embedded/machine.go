@@ -61,7 +61,6 @@ type machine struct {
 	transactions            int // of a database
 	// waitsForViews is set while a transaction does. isReused is set once Open has failed with this machine.
 	waitsForViews, isReused bool
-	openFailedAt            time.Duration
 	// hung keeps the machine's calls from returning.
 	hung bool
 }
@@ -191,7 +190,7 @@ func (m *machine) applyAll(indexes []int64, numbered [][]byte) (results [][]byte
 		m.checkFirstExecution(ids[0])
 		e.invoke(func() {
 			if before == int64(len(e.ledger.order)) && before%probeEvery == probeEvery-1 {
-				write, _ = db.user.Snapshot() // a node would retry it
+				write, _ = e.views.capture(db.user) // a node would retry it
 			}
 			results, err = db.execute(indexes, commands)
 		})
@@ -299,7 +298,7 @@ func (m *machine) Snapshot() (forNode func(io.Writer) error, err error) {
 		}
 		var write func(io.Writer) error
 		position := m.db.position
-		m.e.invoke(func() { write, err = m.db.user.Snapshot() })
+		m.e.invoke(func() { write, err = m.e.views.capture(m.db.user) })
 		if err == nil {
 			forNode = m.openView(func(w io.Writer) error { return m.writeSnapshot(w, position, write) })
 		}

@@ -62,6 +62,7 @@ type Program struct {
 	ledger   ledger
 	allSlow  bool // every machine is slow
 	states   states
+	views    heldViews
 	backup   *source // the latest of this era
 	busy     int     // clients that have not finished
 

@@ -35,6 +35,11 @@ func (e *Program) drawMachine() {
 // beginTransaction takes the time that a call with any number of commands needs.
 func (m *machine) beginTransaction() {
 	c := m.e.c
+	if draw := m.e.Transaction; draw != nil {
+		var takes time.Duration
+		c.Locked(func() { takes = draw(m.e.random) })
+		m.spendCostOf(positionOnlyID, takes)
+	}
 	if m.e.transactionTime == 0 {
 		return
 	}

@@ -1,0 +1,38 @@
+package replicated
+
+import "io"
+
+// StateMachine is the replicated state. [DiskMachine], [BatchMachine] and [ConcurrentMachine] extend it. The node keeps this
+// contract with all of them:
+//
+//   - A machine needs no lock. Its methods run one at a time, though not on one goroutine, with two exceptions: queries
+//     overlap with each other, and the function that Snapshot returned overlaps with anything. The queries of a
+//     ConcurrentMachine also overlap with commands.
+//   - Each command is applied to the state once, in the order of the log. After a Restore, the commands that follow its snapshot
+//     are applied, even if the machine has seen them before. So a command must have no effect outside the state.
+//   - Snapshot is called when the log has grown, for [Node.Snapshot], and before a repair. If a node executes commands during
+//     [Open], as it does to join, it first takes a snapshot of the empty machine. A failed Open restores that. A DiskMachine has
+//     its own rules.
+//   - Each function that Snapshot returns is called exactly once, so it can release a view or a transaction. If the node cannot
+//     store the snapshot, the function gets a writer that fails.
+//   - Restore is called during Open, and when the node is so far behind that it gets the leader's snapshot.
+//   - Once [Node.Close] has returned nil, nothing of the machine runs, and the node calls nothing by itself. Only a later
+//     [Node.QueryStale] calls Query again.
+//
+// A panic in Apply, or an error from Restore, stops the node. A failed snapshot is retried.
+//
+// If a machine also implements [node.Digester], the running nodes compare their states, and so does the check of their
+// recordings. The digest of a DiskMachine must leave out its stored results.
+// For that, the nodes need the same [node.Config].TraceKey.
+type StateMachine interface {
+	// Apply executes a committed command, on every node in the same order. It must be deterministic, and
+	// report an invalid command in its result. It may keep the slice.
+	Apply(command []byte) (result []byte)
+	// Query answers a query. It must not change the state.
+	Query(query []byte) (result []byte)
+	// Snapshot captures the state. write runs later, concurrently with Apply, so it needs a copy or an
+	// immutable view.
+	Snapshot() (write func(io.Writer) error, err error)
+	// Restore replaces the whole state by a snapshot.
+	Restore(r io.Reader) error
+}

@@ -1,0 +1,112 @@
+package replicated
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"sync/atomic"
+
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/node"
+)
+
+// localReads decides how far the machine must be before QueryStale answers. Three invariants hold:
+//
+//   - An answer includes the log up to replayTo and up to acknowledged. So it lacks no command that the node knew to be
+//     committed at its start, and none whose result it has returned since.
+//   - Neither offset exceeds what the node's own log has committed, so a query waits for no other node. A write whose commit
+//     has not arrived therefore does not return its result.
+//   - The exception is a log that has lost records. Their end is unknown, so queries fail until a leader has sent them again.
+//
+// For example, a follower's machine is stalled at offset 90 when the leader returns the result of offset 99. Once the follower's
+// log has committed that, Apply sets acknowledged to 100 and returns. QueryStale waits until the machine has reached 100, and
+// sets acknowledged to 0 again.
+type localReads struct {
+	// replayTo is constant once the node has started. replayed is set when the machine is known to have reached it.
+	replayTo int64
+	replayed atomic.Bool
+	// acknowledged is 0 unless a write has returned before the machine had applied it. Only a query that has waited for
+	// its current value clears it.
+	acknowledged atomic.Int64
+	// lostRecords is set from a first start with a floor, until a query has seen the log refilled and raised acknowledged.
+	lostRecords atomic.Bool
+}
+
+// QueryStale answers a query from this node's machine, even without a leader. The answer may be arbitrarily stale,
+// but includes every command whose result this node has returned. After a restart it includes the commands that the node knew to be committed, which after a crash may lack
+// those of the last second.
+//
+// It waits for no other node, but up to a fetch timeout for a machine that is busy or replays the log. Then it
+// fails with ErrBusy, as it does while a restarted node fetches the records that damage has cost it.
+//
+// It still calls the machine after [Node.Close]. So stop calling it before you close the machine's storage.
+func (n *Node) QueryStale(query []byte) ([]byte, error) {
+	if n.callers.begin() {
+		defer n.callers.end()
+	}
+	if n.local.lostRecords.Load() {
+		// The node's former commits are among the records that a leader sends it up to its floor.
+		if s := n.node.State(); s.Floor != (core.Position{}) || s.HighWatermark < 0 || !n.acknowledge(int64(s.HighWatermark)) {
+			return nil, n.withTrouble(fmt.Errorf("%w: the node has not fetched its lost records again", ErrBusy))
+		}
+		n.local.lostRecords.Store(false)
+	}
+	acknowledged := n.local.acknowledged.Load()
+	if n.local.replayed.Load() && acknowledged == 0 {
+		if view, ok := n.machine.TryView(); ok {
+			return answerQuery(view, query)
+		}
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), n.stallTimeout())
+	defer cancel()
+	if needed := max(n.local.replayTo, acknowledged); !n.local.replayed.Load() || acknowledged > 0 {
+		if err := n.node.WaitApplied(ctx, needed); err == ErrStopped {
+			return nil, err
+		} else if err != nil {
+			return nil, n.withTrouble(fmt.Errorf("%w: the state machine has applied the log only up to offset %d of %d", ErrBusy, n.node.State().Applied, needed))
+		}
+		n.local.replayed.Store(true)
+		n.local.acknowledged.CompareAndSwap(acknowledged, 0)
+	}
+	view, err := n.machine.View(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("%w: the state machine has not returned from %s", ErrBusy, cmp.Or(n.machine.Call(), "a call"))
+	}
+	return answerQuery(view, query)
+}
+
+// awaitOwn waits until local reads include the commands that the leader's machine had at an offset. If this node's
+// machine is stalled or ctx ends, it is enough that the node can acknowledge them.
+func (n *Node) awaitOwn(ctx context.Context, offset int64) error {
+	if offset == 0 || n.node.State().Applied >= offset {
+		return nil
+	}
+	if isKnownToLag := n.stall.Load() != nil || n.local.acknowledged.Load() > n.node.State().Applied; !isKnownToLag {
+		ctx, cancel := context.WithTimeout(ctx, n.stallTimeout()/4)
+		defer cancel()
+		if n.node.WaitApplied(ctx, offset) == nil {
+			return nil
+		}
+	}
+	if n.await(ctx, "the commit", func(node.State) bool { return n.acknowledge(offset) }) != nil {
+		return n.opError(cmp.Or(ctx.Err(), ErrStopped), reasonCommitUnknown, true)
+	}
+	return nil
+}
+
+// acknowledge makes QueryStale wait until the machine has reached an offset. It refuses if the machine would need
+// another node for that.
+func (n *Node) acknowledge(offset int64) bool {
+	if committedAt(n.node.State()) < offset {
+		return false
+	}
+	raise(&n.local.acknowledged, offset)
+	return true
+}
+
+// raise stores an offset, unless a higher one is stored. Calls can end in another order than that of the log.
+func raise(highest *atomic.Int64, offset int64) {
+	for old := highest.Load(); old < offset && !highest.CompareAndSwap(old, offset); {
+		old = highest.Load()
+	}
+}
