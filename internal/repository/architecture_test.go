@@ -230,7 +230,9 @@ func TestOneVersion(t *testing.T) {
 		return all
 	}
 	ours := versions("go.mod")
-	for _, file := range []string{"impl/registry/go.mod", "impl/registry/cloud/go.mod", "bench/quorums/go.mod", "bench/sqlite/go.mod"} {
+	for _, file := range []string{
+		"impl/registry/go.mod", "impl/registry/cloud/go.mod", "bench/quorums/go.mod", "bench/sqlite/go.mod", "examples/bolt/go.mod",
+	} {
 		for library, version := range versions(file) {
 			if ours[library] != "" {
 				assert.Equal(t, ours[library], version, "%s of %s", library, file)

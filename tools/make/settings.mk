@@ -19,7 +19,7 @@ MODULES  := $(dir $(shell find . -name go.mod -not -path './tools/*' -not -path 
 # bench/sqlite has no tests, and takes long to compile. make lint compiles it.
 TESTED   := $(filter-out ./bench/sqlite/,$(MODULES))
 # These modules only wrap other projects, whose libraries take long to download and compile.
-WRAPPERS := ./impl/registry/cloud/ ./bench/quorums/
+WRAPPERS := ./impl/registry/cloud/ ./bench/quorums/ ./examples/bolt/
 
 # The limits of this machine or container. Go knows the usable CPUs. MEMORY is in MiB.
 PLAN := ./internal/shared/testlevel/plan

@@ -31,7 +31,7 @@ repeat: ## Repeat the tests that start processes or use the real clock, under lo
 	@GOMEMLIMIT=$(TESTLIMIT) GOGC=$(TESTGOGC) $(call script,repeat) $(REPEATS) $(JOBS) \
 		'$(if $(PACKAGES),./,$(filter-out $(WRAPPERS),$(TESTED)))' $(or $(PACKAGES),./...)
 
-wrappers: ## Test the modules that wrap cloud stores and the peers of benchmarks
+wrappers: ## Test the modules that wrap cloud stores, bbolt and the peers of benchmarks
 	@$(call in_modules,$(WRAPPERS)) env $(TEST) $(TESTFLAGS) ./...
 
 # Slow tests honour -short; check-deep runs them too. .ci/run replaces RACE, to compile the tests in advance.
