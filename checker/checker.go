@@ -113,3 +113,7 @@ func CheckpointHasSymmetry(dir string, cluster Cluster) bool {
 
 // HasCheckpoint reports whether a directory has a checkpoint for [Options.Resume].
 func HasCheckpoint(dir string) bool { return explore.HasCheckpoint(dir) }
+
+// PanicSite returns the function, file and line of each call that led to the current panic, one on each line. It is for
+// code that runs a specification's actions outside a search, and must be called by the deferred function that recovers.
+func PanicSite() string { return explore.PanicSite() }

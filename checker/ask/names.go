@@ -7,6 +7,10 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/expr-lang/expr/ast"
+
+	"github.com/quorate/quorate/checker/contract"
 )
 
 // namesOf lists the names that a query may use, including the fields of structured values.
@@ -21,11 +25,16 @@ func namesOf(env map[string]any) string {
 	return strings.Join(list, ", ")
 }
 
-func partsOf(value any) (parts []string) {
+func partsOf(value any) []string {
 	if m, ok := value.(map[string]any); ok {
 		return slices.Sorted(maps.Keys(m))
 	}
 	t := elementOf(value)
+	return append(fieldNames(t), variableNames(t)...)
+}
+
+// fieldNames lists the fields of t that predicates may use, if it is a struct.
+func fieldNames(t reflect.Type) (parts []string) {
 	if t == nil || t.Kind() != reflect.Struct {
 		return nil
 	}
@@ -40,6 +49,30 @@ func partsOf(value any) (parts []string) {
 		}
 	}
 	return parts
+}
+
+// variableNames lists the [contract.Variables] of t that no field hides.
+func variableNames(t reflect.Type) []string {
+	if t == nil || t.Kind() != reflect.Struct || !t.Implements(reflect.TypeFor[contract.Variables]()) {
+		return nil
+	}
+	fields, names := fieldNames(t), reflect.Zero(t).Interface().(contract.Variables).VariableNames()
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(fields, name) })
+}
+
+// variableCalls rewrites each use of one of the [contract.Variables] as a call of its method.
+type variableCalls struct{}
+
+// Visit implements ast.Visitor.
+func (variableCalls) Visit(node *ast.Node) {
+	member, ok := (*node).(*ast.MemberNode)
+	if !ok {
+		return
+	}
+	if name, ok := member.Property.(*ast.StringNode); ok && slices.Contains(variableNames(member.Node.Type()), name.Value) {
+		method := &ast.MemberNode{Node: member.Node, Property: &ast.StringNode{Value: "Variable"}, Method: true}
+		ast.Patch(node, &ast.CallNode{Callee: method, Arguments: []ast.Node{name}})
+	}
 }
 
 // noField matches the predicate language's error for an unknown field.

@@ -29,10 +29,18 @@ type erased struct {
 	spec        *explore.Erased
 	without     *func(contract.ActionID) map[string]Runnable // see WithDroppedGuards
 	uncorrected *func() (Runnable, error)                    // see WithUncorrected
+	superseded  *superseded                                  // see WithSuperseded
 }
 
 func (e erased) Info() *contract.Info { return e.spec.Info() }
 func (e erased) Run(opt explore.Options) (*report.Result, error) {
+	former, err := e.superseded.resumedBy(&opt)
+	if err != nil {
+		return nil, err
+	}
+	if former != nil {
+		return e.superseded.run(former, opt)
+	}
 	if e.uncorrected != nil && e.Info().Correction != "" && explore.ResumesUncorrected(&opt) {
 		return e.runUncorrected(opt)
 	}

@@ -152,7 +152,7 @@ func (q *query) compile(p *formula.Phrase) (*predicate, error) {
 	a := &predicate{text: p.Text}
 	uses := &stepNames{predicate: a, words: q.words}
 	var err error
-	a.program, err = expr.Compile(p.Text, expr.Env(q.names), expr.AsBool(), expr.Patch(&q.synonyms), expr.Patch(uses))
+	a.program, err = expr.Compile(p.Text, expr.Env(q.names), expr.AsBool(), expr.Patch(&q.synonyms), expr.Patch(uses), expr.Patch(variableCalls{}))
 	err = cmp.Or(err, uses.unknown)
 	if err == nil && len(uses.fields) > 0 {
 		err = q.checkFields(uses.fields)

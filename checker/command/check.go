@@ -80,6 +80,9 @@ the same command then resumes after a failure.`,
 			if c.summary != "" && (!whole || models.program.Suite == nil) {
 				return errors.New("-summary needs a check of everything: remove -module, -model, -mutate and -drop-guard")
 			}
+			if c.updatePins && !whole {
+				return errors.New("-update-pins needs a check of whole modules: remove -model, -mutate and -drop-guard")
+			}
 			if whole {
 				return models.program.suite(cmd, f, &c)
 			}
@@ -112,6 +115,7 @@ the same command then resumes after a failure.`,
 	cmd.Flags().DurationVar(&c.larger, "larger", 0, "if the model holds, raise each bound by one in turn, and explore each variant for at most this long (such as 5s)")
 	cmd.Flags().Uint64Var(&c.swarmSeed, "swarm-seed", 1, "without -model, the seed of the random models that end the check")
 	cmd.Flags().IntVar(&c.swarmEffort, "swarm-effort", 0, "without -model, multiply the number of random models by this (default 1, or 30 with -deep)")
+	cmd.Flags().BoolVar(&c.updatePins, "update-pins", false, "without -model, if only pinned counts differ, write the new ones to the source; run it in the repository's root")
 	if p.Suite != nil {
 		cmd.Flags().StringVar(&c.summary, "summary", "", "without -model and -module, write the final summary to this file instead of printing it")
 	}
@@ -125,7 +129,7 @@ the same command then resumes after a failure.`,
 type checkFlags struct {
 	properties                 []string
 	keepGoing, deep, projected bool
-	explain                    bool
+	explain, updatePins        bool
 	why, summary               string
 	larger                     time.Duration
 	swarmSeed                  uint64
@@ -364,7 +368,17 @@ func (p *Program) suite(cmd *cobra.Command, f *runFlags, c *checkFlags) error {
 			return fmt.Errorf("-summary: %w", err)
 		}
 	}
+	if c.updatePins && g.OnlyMoved() {
+		return updatePins(g.Out, g.Moved)
+	}
 	v := g.Verdict()
+	if g.OnlyMoved() && canUpdate(g.Moved) {
+		again := commandLine(cmd, "module")
+		if c.deep {
+			again += " -deep"
+		}
+		fmt.Fprintf(g.Out, "  To update the pins: %s -update-pins\n", again)
+	}
 	if v == Holds && g.Brief && p.Suite != nil {
 		fmt.Fprintln(g.Out, "All checks pass. -details prints their tables.")
 	}

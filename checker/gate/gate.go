@@ -43,6 +43,11 @@ type Gate struct {
 	refused, harm string
 	// changed is set if a count differs from its pin.
 	changed bool
+	// Moved lists the new counts of the models whose pins differ. movedFailures is their share of Wrong.
+	Moved         []MovedPin
+	movedFailures int
+	// explored counts the models and live models that were explored.
+	explored int
 	// blocked is set if an expected action or goal is never reached. New counts must then not be pinned.
 	blocked bool
 	// summary lists the failures. covered is the number of failures in Wrong that summary includes.
@@ -56,6 +61,8 @@ type Gate struct {
 	// liveness that [Confirm] agrees with.
 	Refined          uint64
 	Lives, Confirmed int
+	// Progress has the description of each liveness property that held in some model, by module and name.
+	Progress map[string]map[string]string
 	// Walked holds the long walks of each module, by its name.
 	Walked map[string]*simulate.Result
 }
@@ -88,19 +95,21 @@ func (g *Gate) Modules(modules []*module.Module) error {
 	return g.Swarms(modules)
 }
 
-// Section runs one part of a suite. If Brief is set, it prints the part's tables only on failure, and otherwise
-// prints one line.
+// Section runs one part of a suite. If Brief is set, it prints the part's tables only on a failure other than moved
+// pins, and otherwise prints one line.
 func (g *Gate) Section(title string, part func(*Gate) error) error {
 	if !g.Brief {
 		return part(g)
 	}
 	var tables strings.Builder
-	out, wrong, began := g.Out, g.Wrong, time.Now()
+	out, wrong, moved, began := g.Out, g.Wrong, g.movedFailures, time.Now()
 	fmt.Fprintf(out, "%-48s", title)
 	g.Out = &tables
 	err := part(g)
 	g.Out = out
 	switch {
+	case err == nil && g.Wrong > wrong && g.Wrong-wrong == g.movedFailures-moved && !g.Cut:
+		fmt.Fprintf(out, "ok  %5.1f s, but pins moved\n", time.Since(began).Seconds())
 	case err != nil || g.Wrong > wrong:
 		fmt.Fprintf(out, "FAILED\n\n%s\n", tables.String())
 	case g.Cut:
@@ -125,6 +134,10 @@ func (g *Gate) Outcome() Verdict {
 // Verdict returns the overall verdict, and prints a summary unless the verdict is Holds.
 func (g *Gate) Verdict() Verdict {
 	v := g.Outcome()
+	if g.OnlyMoved() {
+		g.writeMoved()
+		return v
+	}
 	if v == Violated {
 		fmt.Fprint(g.Out, "\nUnexpected results in the tables above:\n", strings.Join(g.summary, ""))
 		if g.refused != "" {
@@ -255,7 +268,10 @@ func (g *Gate) Models(m *module.Module, title, note string) error {
 		fmt.Fprintf(tw, "%s\t%s\t%s%s\t%s\t%s\t%s\t%.2f\t\n", c.Name, mark(res, res.Distinct, c.Distinct), text, Count(res.Generated),
 			mark(res, uint64(res.Depth), uint64(c.Depth)), verdict, sometimes(res), res.Seconds)
 		g.record(c, res, before)
-		rows++
+		if pinned {
+			g.noteMoved(m, c.Model, res, budgets)
+		}
+		rows, g.explored = rows+1, g.explored+1
 		if g.Wrong > before {
 			wrong = append(wrong, c.Name)
 		}
@@ -349,6 +365,7 @@ func (g *Gate) Mark(res *checker.Result, got, want uint64) string {
 		return Count(got)
 	}
 	g.Wrong++
+	g.movedFailures++
 	g.changed = true
 	if want == 0 {
 		return Count(got) + "* (no pin yet)"

@@ -84,6 +84,7 @@ func (g *Gate) InTheEnd(modules []*module.Module, bugs bool) error {
 			for _, p := range r.Properties {
 				if p.Verdict == "holds" {
 					held++
+					g.noteProgress(m.Name, p)
 				} else {
 					text += fmt.Sprintf(", %s %s", p.Name, p.Verdict)
 				}
@@ -104,7 +105,12 @@ func (g *Gate) InTheEnd(modules []*module.Module, bugs bool) error {
 				g.changed = true
 				mark = fmt.Sprintf("* (pinned %s, %s, %s)", Count(r.Pin.Distinct), Count(r.Pin.Suffix), Count(r.Pin.Fair))
 			}
-			rows++
+			if mark != "" && held == len(r.Properties) {
+				g.movedFailures++
+				counts := map[string]uint64{"Distinct": r.Distinct, "Suffix": r.Suffix, "Fair": r.Fair}
+				g.Moved = append(g.Moved, MovedPin{File: m.LivePinned, Model: r.Name, Counts: counts})
+			}
+			rows, g.explored = rows+1, g.explored+1
 			if mark != "" || held < len(r.Properties) {
 				g.Wrong, wrong = g.Wrong+1, append(wrong, r.Name)
 			}
@@ -121,6 +127,17 @@ func (g *Gate) InTheEnd(modules []*module.Module, bugs bool) error {
 		}
 	}
 	return nil
+}
+
+// noteProgress adds a property that holds to Progress.
+func (g *Gate) noteProgress(module string, p liveness.PropertyResult) {
+	if g.Progress == nil {
+		g.Progress = map[string]map[string]string{}
+	}
+	if g.Progress[module] == nil {
+		g.Progress[module] = map[string]string{}
+	}
+	g.Progress[module][p.Name] = p.Doc
 }
 
 // LiveBug describes a bug that violates a liveness property, and how it was caught.

@@ -171,8 +171,24 @@ func (b *builder[M, R]) cleanRules() *R {
 	return new(R)
 }
 
-// resumable builds a variant of a model, which also resumes the checkpoints that precede a correction of its rules.
+// resumable builds a variant of a model, which also resumes the checkpoints that precede a correction of the model or its rules.
 func (b *builder[M, R]) resumable(m *M, v Variant) (Subject, error) {
+	s, err := b.withUncorrectedRules(m, v)
+	c, ok := s.Runnable.(correctable)
+	if !ok || b.Superseded == nil {
+		return s, err
+	}
+	if earlier, correction := b.Superseded(m); earlier != nil {
+		s.Runnable = c.WithSuperseded(func() (checker.Runnable, error) {
+			former, err := b.withUncorrectedRules(earlier, v)
+			return former.Runnable, err
+		}, correction)
+	}
+	return s, err
+}
+
+// withUncorrectedRules is the part of resumable for a correction of the rules.
+func (b *builder[M, R]) withUncorrectedRules(m *M, v Variant) (Subject, error) {
 	s, err := b.make(m, v, b.cleanRules())
 	if c, ok := s.Runnable.(correctable); ok && b.Uncorrect != nil {
 		s.Runnable = c.WithUncorrected(func() (checker.Runnable, error) {
@@ -188,6 +204,7 @@ func (b *builder[M, R]) resumable(m *M, v Variant) (Subject, error) {
 // correctable is implemented by the result of checker.Erase.
 type correctable interface {
 	WithUncorrected(build func() (checker.Runnable, error)) checker.Runnable
+	WithSuperseded(build func() (checker.Runnable, error), correction string) checker.Runnable
 }
 
 // make builds a variant of a model, by changing some rules.

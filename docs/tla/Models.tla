@@ -425,6 +425,8 @@ Model_leader_leaves ==
      parts |-> 0, adds |-> 0, removes |-> 1, updates |-> 0, changing |-> {1},
      formed |-> TRUE, beginsStatic |-> FALSE]
 
+\* leader-leaves-old is omitted: the TLA+ version does not support SkipsEpochs.
+
 \* of two voters the leader is taken out, and stops before the other has the record: it has to be elected once more, from outside of its own set.
 Model_one_of_two ==
     [voters |-> 2, observers |-> 0, preVote |-> {}, epochs |-> 4, stand |-> <<{1}, {2}, {1}, {2}>>,

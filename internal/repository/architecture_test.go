@@ -210,8 +210,9 @@ var harmless = []string{
 
 // excepted lists the imports outside harmless that individual files may use, each with its reason.
 var excepted = map[string]string{
-	"spec/kraft/model_pack.go reflect":   "packs whatever fields Args has",
-	"spec/kraft/model_system.go reflect": "takes an effect back by the name of a field; it wraps the actions from outside",
+	"spec/kraft/text_variables.go reflect": "shows queries whatever fields Replica and Msg have",
+	"spec/kraft/model_pack.go reflect":     "packs whatever fields Args has",
+	"spec/kraft/model_system.go reflect":   "takes an effect back by the name of a field; it wraps the actions from outside",
 }
 
 // TestOneVersion checks that the other modules require the same library versions as the root module. Otherwise the

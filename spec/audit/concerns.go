@@ -24,7 +24,7 @@ var sizes = map[string]size{
 	"bootstrap":  {models: 17, deep: 3, guarantees: 22, goals: 26, mutations: 37},
 	"snapshot":   {models: 12, deep: 48, guarantees: 5, goals: 13, mutations: 12},
 	"cluster-id": {models: 28, deep: 3, guarantees: 25, goals: 27, mutations: 35},
-	"membership": {models: 38, deep: 115, guarantees: 3, goals: 9, mutations: 26},
+	"membership": {models: 39, deep: 115, guarantees: 3, goals: 9, mutations: 26},
 	"sessions":   {models: 5, guarantees: 6, goals: 3, mutations: 15},
 }
 

@@ -242,7 +242,7 @@ func buildKRaft(with []*condition) (list []module.Derived) {
 			return slices.ContainsFunc(with, func(c *condition) bool { return c.effect == effect })
 		}
 		m.Late = 0
-		for k := kraft.Vote; k <= kraft.FetchSnapshot; k++ {
+		for k := kraft.Vote; k <= kraft.LastKind; k++ {
 			if needs("late " + k.String()) {
 				m.Late++
 			} else if k != kraft.Fetch || !m.Park && !m.Pipeline {

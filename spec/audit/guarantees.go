@@ -118,6 +118,10 @@ func writeGuarantees(w io.Writer, g *gate.Gate) error {
 	paragraph("%s sampled steps refine the proof's abstract model.", gate.Count(g.Refined))
 	paragraph("%s", assumedOfDisks)
 	paragraph("quorate kafka check %v checks the same guarantees with Kafka's rules.", kraft.LatestRelease)
+	if err := writeSimplifications(&b, g); err != nil {
+		return err
+	}
+	writeEveryGuarantee(&b, g)
 	fmt.Fprintln(&b)
 	if err := writeOverview(&b, g); err != nil {
 		return err

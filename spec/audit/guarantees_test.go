@@ -63,6 +63,8 @@ func TestLastScreen(t *testing.T) {
 	assert.NotRegexp(t, `.{101}`, screen)
 	assert.Regexp(t, `(?m)^commit .* [1-9][\d,]+ +11 of 12$`, screen)
 	assert.Regexp(t, `(?m)^cluster id .* [1-9][\d,]+ +25 of 26$`, screen)
+	assert.Regexp(t, `(?m)^all five .* [1-9][\d,]+$`, screen)
+	assert.Contains(t, screen, "abstract log")
 
 	screen, err = lastScreen(t, ofCore)
 	assert.Error(t, err)
@@ -92,6 +94,24 @@ func TestFullReport(t *testing.T) {
 	assert.Contains(t, text, "3 voters, no crash, no client's record")
 	assert.Contains(t, text, "2 voters, 1 crash, 1 client's record")
 	assert.Contains(t, text, "Each has 1 observer, 2 epochs, 1 snapshot, no voter change, no Pre-Vote")
+}
+
+func TestReportNamesEveryGuarantee(t *testing.T) {
+	g := passedGate("Warned")
+	g.Progress = map[string]map[string]string{"composed": {"IDLearned": "every node knows the id"}}
+	var b strings.Builder
+	require.NoError(t, writeGuarantees(&b, g))
+	text := strings.Join(strings.Fields(b.String()), " ")
+	for _, m := range Specifications {
+		for _, p := range m.Properties {
+			isTested := p.Kind != checker.Sometimes && p.Name != "Warned"
+			assert.Equal(t, isTested, strings.Contains(text, "- "+p.Name+": "+p.Doc), "%s of %s", p.Name, m.Name)
+		}
+	}
+	assert.Contains(t, text, "IDLearned (progress): every node knows the id")
+	assert.Contains(t, text, "Stand: only some replicas may become candidates")
+	assert.Contains(t, text, "Immediate: a request")
+	assert.Regexp(t, `MergeFlush: [^[]* \[five-concerns, five-concerns-three\]`, text)
 }
 
 func TestLastScreenRefusesAnUnsupportedSentence(t *testing.T) {

@@ -29,8 +29,8 @@ const (
 	overviewRow   = "%-12s%-57s%14s\n"
 	overviewWidth = 100
 	overviewNotes = `
-States: the checker tried every order of events in small clusters. A separate command, make prove,
-proves these five guarantees for any size, on a simplified form of the specification.
+States: the checker tried every order of events in small clusters; bootstrap and cluster id use an
+abstract log. make prove proves the five guarantees for any size, on a simplified specification.
 
 The guarantees assume that a disk keeps what was flushed, or that its node notices the loss. No
 voter may return with an old copy of its disk, and one with a new disk must join as a new voter.
@@ -50,6 +50,7 @@ func writeOverview(w io.Writer, g *gate.Gate) error {
 		}
 		fmt.Fprintf(w, overviewRow, row.name, row.words, gate.Count(runs.states()))
 	}
+	fmt.Fprintf(w, overviewRow, "all five", "these guarantees together, on the real log", gate.Count(fiveSubjects(g).states()))
 	var words []string
 	for _, claim := range KafkaBreaks {
 		words = append(words, claim.Words)

@@ -4,6 +4,7 @@ import (
 	"archive/zip"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -13,6 +14,8 @@ import (
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/gate"
 	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/spec/composed"
+	"github.com/quorate/quorate/spec/kraft"
 )
 
 // The archive has checkpoints that release f2d244ae wrote after a few levels. They include overlapping reads, a snapshot
@@ -87,4 +90,73 @@ func unpack(t *testing.T, name string) (dir string) {
 	dir = t.TempDir()
 	require.NoError(t, os.CopyFS(dir, archive))
 	return dir
+}
+
+// The archive has checkpoints that 0.9 wrote after eight levels. The first four models then merged their flushes in spite of
+// a crash. The last has not changed, but its specification has a new property and more history.
+func TestCheckpointKeepsItsFlushes(t *testing.T) {
+	root := unpack(t, "testdata/checkpoints-c06fe51c.zip")
+	for _, c := range []struct {
+		model, set string
+		// released is the count of 0.9 at the given depth, or at the end.
+		depth      int
+		released   uint64
+		correction string
+	}{
+		{"five-concerns-crash-record", "", 22, 34_756, kraft.UnmergedFlushes},
+		{"five-concerns", "crashes=1", 22, 42_864, kraft.UnmergedFlushes},
+		{"users-repeat", "", 0, 13_832, kraft.UnmergedFlushes},
+		{"timers-prevote", "", 0, 52_212, kraft.UnmergedFlushes},
+		{"timers-failover", "", 0, 14_009, ""},
+	} {
+		t.Run(c.model, func(t *testing.T) {
+			model, err := gate.Find(Specifications, c.model)
+			require.NoError(t, err)
+			if c.set != "" {
+				model, err = model.With(module.Settings(c.set))
+				require.NoError(t, err)
+			}
+			run := func(opt checker.Options) *checker.Result {
+				opt.Workers, opt.SkipValidation = 1, true
+				result, err := model.Run(module.Variant{}, opt, false)
+				require.NoError(t, err)
+				return result
+			}
+			dir := filepath.Join(root, c.model)
+			run(checker.Options{Resume: dir, Checkpoint: dir, MaxDepth: 10})
+			released := run(checker.Options{Resume: dir, MaxDepth: c.depth})
+			assert.Equal(t, c.released, released.Distinct)
+			assert.Equal(t, c.correction, released.Correction)
+
+			dir = t.TempDir()
+			run(checker.Options{Checkpoint: dir, MaxDepth: 10})
+			assert.Empty(t, run(checker.Options{Resume: dir, MaxDepth: 11}).Correction)
+		})
+	}
+}
+
+// A crash that is followed by a restart can lose records, also if it was added to a model without one.
+func TestCrashesLoseRecords(t *testing.T) {
+	for _, m := range Specifications {
+		runsReplicas := slices.Contains(m.Actions, kraft.ActionHandleFetchRequest.String())
+		for i := range m.Models {
+			model := &m.Models[i]
+			if m.Name == "composed" {
+				var err error
+				model, err = model.Set(module.Settings("crashes=1"))
+				require.NoError(t, err)
+			}
+			crashes := slices.ContainsFunc(model.Values(), func(v module.Value) bool { return v.Name == "crashes" && v.Value != "0" })
+			if runsReplicas && crashes {
+				assert.NotContains(t, model.Constants, "writes flushed at once", model.Name)
+			}
+		}
+	}
+	// In the model of all five subjects, the crash shows a follower that acknowledges unflushed records (KAFKA-10533).
+	rules := composed.CleanRules()
+	rules.Spec.MayAcknowledge = func(*kraft.Replica) bool { return true }
+	model, _ := module.Named(composed.Models, func(m *composed.Model) bool { return m.Name == "five-concerns-crash-record" })
+	result, err := module.Interned(composed.NewSystem(model, rules)).Run(checker.Options{Properties: []string{"CommittedByMajority"}, SkipValidation: true})
+	require.NoError(t, err)
+	assert.Equal(t, checker.Violated, result.Status)
 }

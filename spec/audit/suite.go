@@ -136,6 +136,9 @@ func examples(g *gate.Gate) error {
 // With -deep, there is no limit.
 const largeOrbits = 1_000_000
 
+// orbitsPinned is the file that holds the pinned counts of orbits.
+const orbitsPinned = "spec/kraft/model_orbits.go"
+
 // symmetry explores the models again with one state per orbit. The orbit count must match its pin, the orbits must
 // account for all states of the model, and the verdicts must be unchanged.
 func symmetry(g *gate.Gate) error {
@@ -153,6 +156,9 @@ func symmetry(g *gate.Gate) error {
 		res, err := reducedRun(g, m, opt)
 		if err != nil {
 			return fmt.Errorf("model %s up to symmetry: %w", m.Name, err)
+		}
+		if res.Distinct != want && res.LimitedBy == "" {
+			g.Moved = append(g.Moved, gate.MovedPin{File: orbitsPinned, Model: m.Name, Counts: map[string]uint64{"": res.Distinct}})
 		}
 		fmt.Fprintf(tw, "%s\t%s\t%d\t%s\t%.1f x\t%s\t%.2f\n", m.Name, g.Mark(res, res.Distinct, want), res.Symmetry, g.Mark(res, res.Unreduced, m.Distinct),
 			float64(res.Unreduced)/float64(max(1, res.Distinct)), g.Judge(m.Model, res), res.Seconds)

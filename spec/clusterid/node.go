@@ -133,9 +133,9 @@ func (x *Ctx) FailMeta(n *Node, d int) bool {
 	return true
 }
 
-// SetMemory makes a node use its cluster id, once that is stored and flushed in every directory in use. So no crash can
-// make it forget an id that it has used, and join another cluster (property PersistFirst, rule Persisted). A node that
-// has stored no id now begins to look for one. See KIP-1262.
+// SetMemory makes a node use its cluster id, once that is stored and flushed in every directory in use. So no crash
+// can make it forget an id that it has used, and join another cluster (property PersistFirst, rule Persisted). A node
+// that has stored no id now begins to look for one. See KIP-1262.
 func (x *Ctx) SetMemory(n *Node) bool {
 	if !x.Require(SetMemory, IsWriting, n.Stage == Writing) ||
 		!x.Require(SetMemory, IsPersisted, x.Rules.Persisted(x.Rules, n)) {

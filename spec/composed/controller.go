@@ -83,11 +83,10 @@ func (s *System) activate(p *Process, out *stepList) {
 
 // end stops a replica's process. That is no power loss, so all its records reach the disk.
 func (s *System) end(p *Process) {
-	r := kraft.NewReplica(p.ID, p.Version)
-	r.Log, r.Disk, r.LogStart, r.Snapshots, r.Voters = p.Log, p.Log, p.LogStart, p.Snapshots, p.Voters
-	r.Stored, r.Election, r.Role = p.Stored, p.Stored, kraft.Down
-	r.NewDirectory, r.Losses = p.NewDirectory, p.Losses
-	p.Replica, p.Receiving, p.Claimed = r, Contents{}, 0
+	c := s.replicas.ContextOf(p.ID)
+	p.Disk = p.Log
+	c.Crash(&p.Replica, kraft.Args{}, nil) // it keeps all that is durable, such as a floor
+	p.Receiving, p.Claimed = Contents{}, 0
 }
 
 // appendChunk makes an activating state machine submit its next batch. The replica accepts it only while it leads the

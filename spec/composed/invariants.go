@@ -126,5 +126,14 @@ func follows(f, l *Process) bool {
 
 // checkStep returns the guarantees that a step violates, and the goals that it reaches.
 func (s *System) checkStep(a Action, old, now *Process) (bad, reached contract.Props) {
-	return RefusalChangesNothing.If(a == Refuse && *now != *old), s.goals(a, old, now)
+	if a == Refuse {
+		bad = RefusalChangesNothing.If(*now != *old) | ReceiverKeepsRunning.If(!keepsRunning(old, now))
+	}
+	return bad, s.goals(a, old, now)
+}
+
+// keepsRunning reports whether a step leaves the replica in its role, the controller in its phase, and the node with its id.
+func keepsRunning(old, now *Process) bool {
+	controllerRuns := now.Controller.Up == old.Controller.Up && now.Controller.Phase == old.Controller.Phase
+	return now.Role == old.Role && controllerRuns && now.Node.Stage == old.Node.Stage
 }

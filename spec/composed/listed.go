@@ -70,7 +70,7 @@ var listing = module.Listing[Model, Rules]{
 		module.Switch("earlier", func(m *Model) *bool { return &m.Earlier }),
 		module.Switch("r2", func(m *Model) *bool { return &m.R2 }),
 	},
-	Check: (*Model).check, Uncorrect: (*Rules).uncorrect, Release: asReleased,
+	Check: (*Model).check, Uncorrect: (*Rules).uncorrect, Superseded: superseded, Release: asReleased,
 	Swarm: &swarm,
 	New:   func(m *Model, r *Rules, _ module.Drop) module.Subject { return module.Interned(NewSystem(m, r)) },
 }

@@ -18,9 +18,10 @@ const (
 	identified                            // every node knows the cluster id
 )
 
-// Atoms implements contract.LiveSystem.
+// Atoms implements contract.LiveSystem. They concern only the nodes of this cluster.
 func (s *System) Atoms(processes []*Process, _ []*Msg, _ *kraft.Ghost) contract.Atoms {
 	set, latest := identified, kraft.Epoch(0)
+	processes = slices.DeleteFunc(slices.Clone(processes), func(p *Process) bool { return s.model.Foreign.Has(p.ID) })
 	for _, p := range processes {
 		latest = max(latest, p.Election.Epoch)
 		set &^= identified.If(p.Node.Stage != clusterid.Known)
@@ -74,6 +75,11 @@ var lives = []module.Live{
 		Name: "live-composed", Why: "a leader bootstraps, or takes over a bootstrap, and an observer learns its id from the log",
 		Model: "five-concerns", Set: []module.Setting{{Name: "snapshots", Value: "0"}},
 		Pin: module.LivePin{Distinct: 30908, Suffix: 29417, Fair: 20},
+	},
+	{
+		Name: "live-foreign-voter", Why: "a leader bootstraps and an observer learns its id, while a voter of another cluster keeps asking",
+		Model: "foreign-voter",
+		Pin:   module.LivePin{Distinct: 152, Suffix: 142, Fair: 2},
 	},
 	{
 		Name: "live-five-concerns", Why: "the same with a snapshot, from which the observer may learn its id",

@@ -56,7 +56,14 @@ type Model struct {
 	Downgrades bool
 	// SharesID gives the last observer the node id of a static voter (sharedid.go).
 	SharesID bool
+
+	// mergedBefore marks a listed model that had MergeFlush up to 0.9. isSuperseded restores that release (former.go).
+	mergedBefore, isSuperseded bool
 }
+
+// mergesFlushes reports whether each write is flushed in its own step. That would hide what a crash loses, so a model with
+// crashes ignores MergeFlush.
+func (m *Model) mergesFlushes() bool { return m.MergeFlush && (m.Crashes == 0 || m.isSuperseded) }
 
 func (m *Model) isController(id kraft.ID) bool {
 	return id.Index() < m.Controllers || m.Joiners.Has(id)
@@ -95,6 +102,7 @@ func (m *Model) permits(id kraft.ID, a kraft.ActionID) bool {
 // without returns the model with the omitted concerns removed.
 func (m *Model) without() *Model {
 	w := *m
+	w.MergeFlush = m.mergesFlushes()
 	if m.NoElection {
 		w.Epochs, w.Stand = 1, []kraft.Set{0}
 	}
@@ -119,7 +127,9 @@ func (m *Model) without() *Model {
 func (m *Model) ours() kraft.Set { return kraft.All(m.Voters) &^ m.Foreign }
 
 func (m *Model) constants() string {
-	t := m.Model.Constants()
+	replicas := m.Model
+	replicas.MergeFlush = m.mergesFlushes()
+	t := replicas.Constants()
 	add := func(ok bool, text string) {
 		if ok {
 			t += ", " + text
@@ -255,17 +265,28 @@ var Models = []Model{
 		Model: kraft.Model{
 			Name: "five-concerns-crash-record", Why: "all five with a crash and a client's record",
 			Voters: 2, Observers: 1, Epochs: 2, Snapshots: 1, Records: 1, Crashes: 1, InFlight: 1, Immediate: all, Silent: silent,
-			Stand: kraft.Stand(kraft.JustA, kraft.JustB), MergeFlush: true,
+			Stand: kraft.Stand(kraft.JustA, kraft.JustB),
 		},
 		Of: Five, Meets: "FiveMet", Controllers: 2, Bootstraps: true, Files: fresh, ClusterID: true, LazyStandbys: true,
+		mergedBefore: true,
 	},
 	{
 		Model: kraft.Model{
 			Name: "five-concerns-three-crash", Why: "all five with three voters and a crash",
 			Voters: 3, Observers: 1, Epochs: 2, Snapshots: 1, Crashes: 1, InFlight: 1, Immediate: all, Silent: silent,
-			Stand: kraft.Stand(kraft.JustA, kraft.JustC), MergeFlush: true, Deep: true,
+			Stand: kraft.Stand(kraft.JustA, kraft.JustC), Deep: true,
 		},
 		Of: Five, Meets: "FiveMet", Controllers: 3, Bootstraps: true, Files: fresh, ClusterID: true, LazyStandbys: true,
+		mergedBefore: true,
+	},
+	{
+		Model: kraft.Model{
+			Name: "five-concerns-three-crash-record", Why: "all five with three voters, a crash and a client's record",
+			Voters: 3, Observers: 1, Epochs: 2, Snapshots: 1, Records: 1, Crashes: 1, InFlight: 1, Immediate: all, Silent: silent,
+			Stand: kraft.Stand(kraft.JustA, kraft.JustC), Deep: true,
+		},
+		Of: Five, Meets: "FiveMet", Controllers: 3, Bootstraps: true, Files: fresh, ClusterID: true, LazyStandbys: true,
+		Crashing: kraft.JustA, // as the leader of epoch 1 or a follower in epoch 2; each other node would multiply the states
 	},
 	{
 		Model: kraft.Model{
@@ -358,6 +379,14 @@ var Models = []Model{
 			Stand: kraft.Stand(kraft.JustA, kraft.JustC), MergeFlush: true,
 		},
 		Controllers: 3, ClusterID: true, WholeFetches: true, SharesID: true,
+	},
+	{
+		Model: kraft.Model{
+			Name: "foreign-voter", Why: "a voter of another cluster stands and fetches, while a leader bootstraps and an observer learns its id",
+			Voters: 3, Observers: 1, Epochs: 1, InFlight: 1, Immediate: requests, Silent: silent,
+			Stand: kraft.Stand(kraft.AOrC), Bootstrap: true, MergeFlush: true,
+		},
+		Controllers: 3, Bootstraps: true, Files: fresh, LazyStandbys: true, ClusterID: true, Foreign: kraft.JustC,
 	},
 	{
 		Model: kraft.Model{

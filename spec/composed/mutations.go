@@ -82,6 +82,9 @@ var Mutations = []Mutation{
 		"upgrade-downgrade", "FirstData", 5, func(r *Rules) {
 			r.Bootstrap.MayWrite = func(c *bootstrap.Controller) bool { return c.Phase != bootstrap.Standby }
 		}),
+	mutation("refusal-is-fatal", "a node exits when a request has another cluster's id", "mismatch-ends of package clusterid, at the receiver",
+		"C was formatted for another cluster, and is configured as a voter of this one. Its first request stops a healthy voter.",
+		"foreign-voter", "ReceiverKeepsRunning", 1, func(r *Rules) { r.ExitsOnRefusal = true }),
 
 	mutation("replica-without-id", "a node replicates before it has an id, and drops its log at each start", "kraftd up to 0.7",
 		"C is added as a voter, and completes the majority for a record. It restarts without that record, and elects B.",

@@ -18,8 +18,8 @@ var pins = map[string]module.Pin{
 	"five-concerns":                  {Distinct: 248225, Depth: 48},
 	"five-concerns-deep":             {Distinct: 7535505, Depth: 52},
 	"five-concerns-three":            {Distinct: 3678501, Depth: 47},
-	"five-concerns-crash-record":     {Distinct: 601536, Depth: 47},
-	"five-concerns-three-crash":      {Distinct: 39864851, Depth: 51},
+	"five-concerns-crash-record":     {Distinct: 2926354, Depth: 57},
+	"five-concerns-three-crash":      {Distinct: 166267356, Depth: 61},
 	"five-concerns-three-record":     {Distinct: 33189986, Depth: 52},
 	"election-bootstrap-transaction": {Distinct: 1383437, Depth: 39},
 	"kafka4-bootstrap":               {Distinct: 170652, Depth: 33},
@@ -35,4 +35,5 @@ var pins = map[string]module.Pin{
 	"upgrade-downgrade":              {Distinct: 3599, Depth: 25},
 	"bootstrap-floor":                {Distinct: 9680, Depth: 30},
 	"controller-reelected":           {Distinct: 324, Depth: 22},
+	"foreign-voter":                  {Distinct: 152, Depth: 20},
 }

@@ -45,6 +45,7 @@ const (
 	VoterKeptLog
 	LearnedDrawnID
 	FirstData
+	ReceiverKeepsRunning
 )
 
 // Properties lists the properties in the order of their bits.
@@ -90,6 +91,7 @@ var Properties = withInherited(
 	goal("VoterKeptLog", "a voter that an earlier release left without an id is formatted, and keeps its log"),
 	goal("LearnedDrawnID", "in revision 2, a node learns the id that a later leader than the first has drawn"),
 	contract.Property{Name: "FirstData", Added: true, Subject: "Append UpgradeFeatures", Doc: "no client's record precedes the end of the bootstrap"},
+	contract.Property{Name: "ReceiverKeepsRunning", Kind: contract.Always, Added: true, Subject: "Refuse", Doc: "a request of another cluster neither stops its receiver nor ends its leadership"},
 )
 
 func goal(name, doc string) contract.Property {

@@ -100,7 +100,11 @@ func (s *System) handle(p *Process, m *Msg, out *stepList) {
 	}
 	refused := s.model.ClusterID && !m.Response && s.rules.Refuses(p.Node.Mem, m)
 	if refused && !s.rules.CountsRefused {
-		s.add(p, p, Refuse, 0, out)
+		next := *p
+		if s.rules.ExitsOnRefusal {
+			s.end(&next)
+		}
+		s.add(p, &next, Refuse, 0, out)
 		return
 	}
 	list := s.emptyList()

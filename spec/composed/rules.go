@@ -24,6 +24,8 @@ type Rules struct {
 	Refuses func(own clusterid.ID, m *Msg) bool
 	// CountsRefused makes a fetch count as progress before its cluster id is checked.
 	CountsRefused bool
+	// ExitsOnRefusal makes a node treat the request that it refuses as a fatal error of its own.
+	ExitsOnRefusal bool
 	// NeedsID requires a bootstrap to include a cluster id if its metadata.version supports ids.
 	NeedsID bool
 	// DiscardsSnapshots makes a node drop its snapshots when it drops a log that may be another cluster's.

@@ -79,7 +79,7 @@ func NewSystem(m *Model, r *Rules) *System {
 	s.info.Actions, s.info.Properties = actionNames, Properties
 	s.info.Constants = []contract.Constant{{Name: "model", Value: m.constants()}}
 	s.info.Legend = "[L1A begin1A version1A(zero)] is a log: the LeaderChange of A's epoch 1, then records of that epoch, with the source of the bootstrap records; V2(A, dir 1) is meta.properties of version 2 with cluster id A and directory id 1"
-	s.info.Hides = append(append([]string(nil), s.info.Hides...), hides...)
+	s.info.Hides = slices.Concat(s.info.Hides, m.hides())
 	s.info.AddedActions = slices.Concat(s.info.AddedActions, actionNames[SendScan:])
 	s.info.RuledOut = m.ruledOut()
 	s.info.Correction = r.correction(m)
@@ -111,14 +111,6 @@ func (s *System) systemOf(p *Process) *kraft.System {
 		return s.replicas
 	}
 	return s.steady
-}
-
-var hides = []string{
-	"an INCONSISTENT_CLUSTER_ID response has no effect on its receiver, so it is not sent: the request is only consumed",
-	"the steps of format, registrations, deadlines and lost disks are in the models of bootstrap and clusterid",
-	"a node's replica takes no steps while the node writes its cluster id",
-	"a scan's request carries the epoch of its receiver, which a real node learns from a first refusal",
-	"the second cluster has one voter, whose log does not change",
 }
 
 // Info implements contract.System.

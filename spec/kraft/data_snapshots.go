@@ -111,6 +111,7 @@ func (s *Snapshots) add(one Snapshot) {
 	s.set(slices.Concat(all[:at], []Snapshot{one}, all[at:]))
 }
 
+// dropBelow deletes the snapshots that end before an offset.
 func (s *Snapshots) dropBelow(end Offset) {
 	all := s.All()
 	n := 0
@@ -122,10 +123,12 @@ func (s *Snapshots) dropBelow(end Offset) {
 	}
 }
 
+// dropAbove deletes the snapshots that end after an offset.
 func (s *Snapshots) dropAbove(end Offset) {
 	s.set(slices.DeleteFunc(slices.Clone(s.All()), func(held Snapshot) bool { return held.End > end }))
 }
 
+// clear deletes all snapshots.
 func (s *Snapshots) clear() { *s = Snapshots{large: s.large} }
 
 // losePower loses the unflushed contents of snapshots, although their names remain.

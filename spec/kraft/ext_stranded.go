@@ -16,6 +16,13 @@ func (c *Ctx) MayOmitLeader(r *Replica) bool {
 	return leader != Nobody && leader != r.ID && !hasAddress
 }
 
+// omitLeader ends each handler. It removes the leader from the response, if that is chosen and allowed.
+func (c *Ctx) omitLeader(r *Replica, a Args, out *Outbox) {
+	if a.OmitLeader && c.MayOmitLeader(r) {
+		out.msgs[0].Leader = Nobody
+	}
+}
+
 // SkipEpochs makes a leader resign into a later epoch, so that a replica in that epoch can follow the next leader. That
 // is safe at any time; [Rules.SkipsFor] decides when it is due.
 func (c *Ctx) SkipEpochs(r *Replica, a Args, _ *Outbox) bool {

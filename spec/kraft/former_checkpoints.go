@@ -41,3 +41,7 @@ func saveFormer(value any, stored func(string) []byte) {
 	}
 	binary.NativeEndian.PutUint64(stored("End")[8*r.ID.Index():], uint64(own))
 }
+
+// UnmergedFlushes describes how the models with a crash and a restart, of all specifications that run these replicas, have
+// changed since 0.9.
+const UnmergedFlushes = "a flush is now a step of its own, so that a crash can lose records"

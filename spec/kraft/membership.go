@@ -45,6 +45,19 @@ func (c *Ctx) RemoveVoter(r *Replica, a Args, _ *Outbox) bool {
 	return true
 }
 
+// mustResign reports whether a leader must take the step Resign, because its removal from the voter set is committed.
+// The remaining voters hear from it, and so would never elect a leader among themselves. KIP-853 "RemoveRaftVoter".
+//
+// Rules:
+//
+//	IsRemoved(c, r) {
+//		_, at := r.Log.lastVoters()
+//		return !c.IsVoter(r) && at < r.HighWatermark
+//	}
+func (c *Ctx) mustResign(r *Replica) bool {
+	return c.Dynamic && r.Role == Leader && c.Rules.IsRemoved(c, r)
+}
+
 // UpdateVoter makes a leader rewrite a voter's endpoints and supported versions. The voter set and its majorities
 // do not change, but the update counts as a change, so only one can be in progress. See KIP-853 "UpdateRaftVoter"
 // and UpdateVoterHandler.

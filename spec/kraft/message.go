@@ -14,6 +14,8 @@ const (
 
 	// queued is not an API. It marks records that wait in a leader's queue (queue.go).
 	queued = numKinds
+	// LastKind is the last API. Code that covers all APIs counts from Vote to it.
+	LastKind = numKinds - 1
 )
 
 var kindNames = [...]string{"", "Vote", "BeginQuorumEpoch", "EndQuorumEpoch", "Fetch", "FetchSnapshot"}

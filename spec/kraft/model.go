@@ -77,7 +77,7 @@ type Model struct {
 	// OverlapReads lets a leader have several reads pending, and several BeginQuorumEpoch requests in flight to a voter.
 	OverlapReads bool
 	// OmitsLeader lets responses omit a leader whose address may be unknown. SkipsEpochs lets a leader resign into a
-	// later epoch. See ext_stranded.go.
+	// later epoch (ext_stranded.go), and a removed leader without Pre-Vote move to the next one (LeaveResigned).
 	OmitsLeader, SkipsEpochs bool
 	// Settles also checks, in every state, that the quorum recovers if the faults stop there (package live).
 	Settles bool
@@ -112,6 +112,9 @@ func (m *Model) Dynamic() bool { return m.Adds+m.Removes+m.Updates > 0 || m.Begi
 
 // KindSet is a set of kinds of messages.
 type KindSet uint8
+
+// AllKinds has every API. If this constant overflows, KindSet needs more bits.
+const AllKinds KindSet = 1<<(LastKind+1) - 1<<Vote
 
 // Kinds returns the set of the given kinds.
 func Kinds(kinds ...Kind) KindSet {

@@ -125,9 +125,7 @@ func (c *Ctx) Take(a ActionID, r *Replica, m *Msg, args Args, out *Outbox) bool 
 	c.Reached, c.Timer = 0, TimerRuns
 	if t := &ActionTable[a]; t.handler != nil {
 		enabled := t.handler(c, r, m, args, out)
-		if args.OmitLeader && c.MayOmitLeader(r) {
-			out.msgs[0].Leader = Nobody
-		}
+		c.omitLeader(r, args, out)
 		return enabled
 	}
 	return ActionTable[a].local(c, r, args, out)

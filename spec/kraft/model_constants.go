@@ -270,7 +270,7 @@ func (s KindSet) join(between string) string {
 func parseKinds(v string) (KindSet, error) {
 	switch v {
 	case "all":
-		return Kinds(Vote, BeginQuorumEpoch, EndQuorumEpoch, Fetch, FetchSnapshot), nil
+		return AllKinds, nil
 	case "none", "":
 		return 0, nil
 	}

@@ -23,7 +23,3 @@ func (q Quorum) Rejoined(l *Log) Set { return q.rejoined(l, l.End()) }
 func (q Quorum) Counts(r *Replica, voters Set, l *Log, end Offset) bool {
 	return q.counts(r, voters, l, end)
 }
-
-// Understands reports whether the receiver of m can handle it. Software without Pre-Vote does not know the version of
-// Vote that carries a pre-vote. The sender gets UNSUPPORTED_VERSION, and so no grant, epoch or leader (KIP-996).
-func (c *Ctx) Understands(m *Msg) bool { return !m.PreVote || m.Response || !c.Old.Has(m.Dst) }

@@ -18,10 +18,25 @@ const (
 var numberWidths = [1 << classBits]int{2, 4, 7, 16}
 
 // Pack encodes the parameters of a model's step in 32 bits. It leaves out those that do not fit, which takes two
-// numbers above 127, or three parameters.
+// numbers above 127, or three parameters. That suits the text of a long walk; a model uses mustPack.
 func Pack(a Args) uint32 {
+	packed, _ := pack(a)
+	return packed
+}
+
+// mustPack is Pack for a step of a model, whose parameters are decoded again.
+func mustPack(action ActionID, a Args) uint32 {
+	packed, omitted := pack(a)
+	if omitted != "" {
+		panic(modelError("%s: the parameter %s does not fit into the 32 bits of a step: use fewer or smaller ones", action, omitted))
+	}
+	return packed
+}
+
+// pack encodes the parameters that fit, and names one that does not, if any.
+func pack(a Args) (_ uint32, omitted string) {
 	if a == (Args{Dst: a.Dst}) {
-		return uint32(a.Dst)
+		return uint32(a.Dst), ""
 	}
 	var packed uint64
 	used, fields := 0, reflect.ValueOf(a.withoutRepeatedCount())
@@ -30,10 +45,12 @@ func Pack(a Args) uint32 {
 			if value, width := packField(f); used+indexBits+width <= 32 {
 				packed |= (value<<indexBits | uint64(i)) << used
 				used += indexBits + width
+			} else {
+				omitted = fields.Type().Field(i).Name
 			}
 		}
 	}
-	return uint32(packed)
+	return uint32(packed), omitted
 }
 
 func packField(f reflect.Value) (value uint64, width int) {

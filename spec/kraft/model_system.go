@@ -155,7 +155,7 @@ func (s *System) Try(r *Replica, m *Msg, a ActionID, args Args, out *Steps) bool
 		check(Move{Action: ActionFlush, Old: &dirty, Now: next})
 	}
 	step := out.Add()
-	step.Instance = contract.Instance{Action: contract.ActionID(a), Args: Pack(args)}
+	step.Instance = contract.Instance{Action: contract.ActionID(a), Args: mustPack(a, args)}
 	step.Next = *next
 	for _, m := range sends[:sent] {
 		if m.Response && s.model.silences(m.Kind) {
@@ -273,6 +273,10 @@ func (s *System) instances(a ActionID, r *Replica, m *Msg, yield func(Args)) {
 		}
 	case ActionSendFetchSnapshot:
 		yield(Args{Dst: r.Election.Leader})
+	case ActionLeaveResigned:
+		if s.offersLeaving(r) {
+			yield(Args{})
+		}
 	case ActionFlush:
 		// A flush covers all writes or, if it is slow, those before its start. The data may reach the disk before
 		// the replica is notified.
@@ -324,9 +328,13 @@ func (s *System) instances(a ActionID, r *Replica, m *Msg, yield func(Args)) {
 	}
 }
 
-// Leaves reports whether a leader must resign because its removal from the voter set is committed.
+// Leaves reports whether r must resign as a removed leader, under its own rules. It is safe for concurrent use.
 func (s *System) Leaves(r *Replica) bool {
-	return s.Ctx.Dynamic && r.Role == Leader && !s.Ctx.IsVoter(r) && r.HighWatermark != Unknown && s.clean.ChangeCommitted(r)
+	if r.Role != Leader { // most calls end here, without the cost of a context
+		return false
+	}
+	c := s.ContextOf(r.ID)
+	return c.mustResign(r)
 }
 
 // free emits the steps of the actions that are marked inOrder.
@@ -340,7 +348,9 @@ func (s *System) free(r *Replica, out *Steps) {
 	if !m.MergeFlush {
 		s.tryAll(r, ActionFlush, out)
 	}
-	s.raiseEpoch(r, ActionLeaveResigned, out)
+	if s.offersLeaving(r) {
+		s.raiseEpoch(r, ActionLeaveResigned, out)
+	}
 	s.Try(r, nil, ActionServeRead, Args{}, out)
 	s.Try(r, nil, ActionRestart, Args{}, out)
 	for i := 0; i < m.Size(); i++ {
@@ -373,6 +383,13 @@ func (s *System) snapshots(r *Replica, out *Steps) {
 		s.Try(r, nil, ActionInstallSnapshot, Args{}, out)
 		s.Try(r, nil, ActionAbandonSnapshot, Args{}, out)
 	}
+}
+
+// offersLeaving limits LeaveResigned of a removed leader without Pre-Vote to the models with SkipsEpochs. The step
+// has the effect of a refused vote request from the next epoch, and multiplies the states of the other models.
+func (s *System) offersLeaving(r *Replica) bool {
+	isRemovedLeader := r.Role == Resigned && !s.Ctx.IsVoter(r) && !r.HasFloor()
+	return !isRemovedLeader || r.Version&PreVote != 0 || s.model.SkipsEpochs
 }
 
 // announces limits BeginQuorumEpoch to voters that have not fetched yet, or have not confirmed a pending read.

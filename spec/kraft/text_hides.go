@@ -16,7 +16,7 @@ func (m *Model) Hides() []string {
 		add("Silent: no response to %s ever arrives. The model omits the effects of these responses: a leader learns nothing from an acknowledgement, and a replica learns nothing from an error.", m.Silent.join(", "))
 	}
 	if m.MergeFlush {
-		add("MergeFlush: each write is flushed in the same step. The model omits unflushed records, and therefore their loss in a crash (KAFKA-10533); no replica crashes in this model.")
+		add("MergeFlush: each write is flushed in the same step. The model omits unflushed records, and therefore their loss in a crash (KAFKA-10533).")
 	}
 	if !m.MergeFlush && !m.SlowFlush {
 		add("SlowFlush is off: a flush takes no time. The model omits writes during a flush.")
@@ -58,6 +58,9 @@ func (m *Model) Hides() []string {
 	}
 	if m.Dynamic() {
 		add("The model omits a leader's checks before it adds a voter: that the replica has caught up and supports the version.")
+		if m.Removes > 0 && m.PreVote != All(m.Size()) && !m.SkipsEpochs {
+			add("SkipsEpochs is off: a removed leader without Pre-Vote stays resigned. The model omits its move to the next epoch.")
+		}
 		if m.BeginsStatic {
 			add("BeginsStatic: a leader may upgrade at any time. The model omits how the leader learns the voters' directories, and the loss of a disk before its replica knows that the upgrade is committed.")
 		}

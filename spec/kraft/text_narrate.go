@@ -1,7 +1,6 @@
 package kraft
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 
@@ -48,13 +47,23 @@ func (s *System) Narrate(old, now []*Replica, parts []contract.Part[Msg]) string
 	return strings.Join(says, "; ")
 }
 
-// sentence describes a part of a step. It falls back on the name of the action.
+// sentence describes a part of a step. An action without words of its own is described by its message, or else named.
 func (s *System) sentence(p *contract.Part[Msg], t *narration) string {
 	a, _ := StepOf(p.Instance)
 	if describe := sentences[a]; describe != nil {
 		return describe(t)
 	}
-	return cmp.Or(ActionTable[a].sentence, "takes the step "+FormatStep(s.model, p.Process, p.Instance))
+	switch own := ActionTable[a].sentence; {
+	case own != "":
+		return own
+	case a.Handles() && t.m.Response:
+		return fmt.Sprintf("gets %s's response to its %s request", t.m.Src, t.m.Kind)
+	case a.Handles():
+		return fmt.Sprintf("handles %s's %s request", t.m.Src, t.m.Kind)
+	case t.answer != nil:
+		return fmt.Sprintf("sends its %s request to %s", t.answer.Kind, t.answer.Dst)
+	}
+	return "takes the step " + FormatStep(s.model, p.Process, p.Instance)
 }
 
 // beginning names the leaders in the initial state of a behaviour.

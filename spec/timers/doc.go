@@ -1,5 +1,6 @@
 // Package timers runs the replicas of package kraft in discrete time. It checks the properties that depend on time:
-// a leader is elected within a deadline, a healthy leader is not disrupted, and a lease read is fresh.
+// a leader is elected within a deadline, its followers do not time out, it is not deposed while a majority follows it,
+// and a lease read is fresh.
 //
 // The actions of package kraft report which timer they reset ([kraft.TimerEffect]), and this package counts it down.
 // Nodes take turns. In its turn a node does all that is due, and then its clock ticks, so two clocks differ by less than

@@ -32,6 +32,24 @@ type Model struct {
 	// FastFailover selects Quorate's timing in place of Kafka's: a node that is down refuses connections, its followers then stand
 	// early, and rivals give way to each other. It needs PreVote.
 	FastFailover bool
+	// Stalls is how often a follower may time out at any moment, as after a pause of its process. It needs PreVote.
+	Stalls uint8
+
+	// isSuperseded restores the releases up to 0.9, which merged the flushes of all models.
+	isSuperseded bool
+}
+
+// mergesFlushes reports whether each write is flushed in its own step. Only a restart could show the difference.
+func (m *Model) mergesFlushes() bool { return m.Crashes == 0 || m.StaysDown || m.isSuperseded }
+
+// superseded returns a model as those releases defined it, for their checkpoints, or nil if it has not changed.
+func superseded(m *Model) (*Model, string) {
+	if m.mergesFlushes() {
+		return nil, ""
+	}
+	former := *m
+	former.isSuperseded = true
+	return &former, kraft.UnmergedFlushes
 }
 
 func (m *Model) constants() string {
@@ -39,6 +57,12 @@ func (m *Model) constants() string {
 		m.Voters, m.PreVote, m.Formed, m.Epochs, m.FetchTimeout, m.ElectionTimeout, m.Lease, m.Deadline, m.Delays, m.MaxDelay, m.Drift, m.Records, m.Crashes, m.StaysDown, m.Cuts)
 	if m.FastFailover {
 		text += ", fast failover"
+	}
+	if m.Stalls > 0 {
+		text += fmt.Sprintf(", stalls %d", m.Stalls)
+	}
+	if !m.mergesFlushes() {
+		text += ", unflushed writes"
 	}
 	return text
 }
@@ -82,6 +106,10 @@ var Models = []Model{
 		Voters: 3, PreVote: true, FastFailover: true, Formed: true, Epochs: 4, FetchTimeout: 10, ElectionTimeout: 4, Deadline: 6,
 		Records: 1, Crashes: 1, StaysDown: true, MaxDelay: 1, Delays: 2,
 	},
+	{
+		Name: "timers-stall", Why: "with Pre-Vote, followers time out although their leader is healthy, and a response is late",
+		Voters: 3, PreVote: true, Formed: true, Epochs: 3, FetchTimeout: 4, ElectionTimeout: 2, Deadline: 16, Stalls: 2, MaxDelay: 1, Delays: 1,
+	},
 }
 
 // Module lists the models and mutations of the timed specification.
@@ -112,7 +140,8 @@ var listing = module.Listing[Model, Rules]{
 		module.Number("crashes", 0, 3, func(m *Model) *uint8 { return &m.Crashes }),
 		module.Number("cuts", 0, 6, func(m *Model) *uint8 { return &m.Cuts }),
 		module.Switch("fast-failover", func(m *Model) *bool { return &m.FastFailover }),
+		module.Number("stalls", 0, 3, func(m *Model) *uint8 { return &m.Stalls }),
 	},
-	Rename: func(m *Model, name string) { m.Name = name },
-	New:    func(m *Model, r *Rules, _ module.Drop) module.Subject { return module.Interned(newSystem(m, r)) },
+	Rename: func(m *Model, name string) { m.Name = name }, Superseded: superseded,
+	New: func(m *Model, r *Rules, _ module.Drop) module.Subject { return module.Interned(newSystem(m, r)) },
 }

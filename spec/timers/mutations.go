@@ -23,4 +23,38 @@ var Mutations = []module.Mutated[Rules]{
 			clean := r.Replica.MayStand
 			r.Replica.MayStand = func(r *kraft.Replica) bool { return clean(r) && r.Role != kraft.Candidate }
 		}),
+	bug("follower-grants-pre-vote", "a follower grants pre-votes although it fetches from its leader", "KIP-996",
+		"A voter loses its link to the leader. The other follower grants its pre-vote, so it raises the epoch of a working quorum.",
+		"timers-prevote", "LeaderStays", 46, grantsPreVotes(kraft.Follower)),
+	bug("leader-grants-pre-vote", "a leader grants pre-votes", "KIP-996",
+		"A follower pauses and times out. Its leader grants the pre-vote, which completes a majority.",
+		"timers-stall", "LeaderStays", 6, grantsPreVotes(kraft.Leader)),
+	bug("pre-votes-not-needed", "a prospective voter stands without a majority of pre-votes", "KIP-996",
+		"A follower pauses and times out, and raises the epoch at once.",
+		"timers-stall", "LeaderStays", 3, func(r *Rules) {
+			clean := r.Replica.VotesSuffice
+			r.Replica.VotesSuffice = func(c *kraft.Ctx, r *kraft.Replica) bool { return r.Role == kraft.Prospective || clean(c, r) }
+		}),
+	bug("check-quorum-wants-all", "a leader resigns unless all voters fetch from it", "a common slip",
+		"One link fails, and the leader resigns although the other follower keeps fetching.",
+		"timers-prevote", "LeaderStays", 57, func(r *Rules) {
+			r.Replica.KeepsQuorum = func(c *kraft.Ctx, r *kraft.Replica, fetching kraft.Set) bool { return fetching.With(r.ID) == c.Voters }
+		}),
+	bug("no-check-quorum", "a leader that has lost its majority never resigns", "KAFKA-15489",
+		"The leader still reaches one follower, which therefore refuses its pre-vote to the only voter that could win.",
+		"timers-partial", "LeaderInTime", 402, func(r *Rules) { r.Replica.MayResign = func(*kraft.Replica) bool { return false } }),
+}
+
+// grantsPreVotes makes the replicas in a role grant pre-votes as unattached ones do.
+func grantsPreVotes(role kraft.Role) func(*Rules) {
+	return func(r *Rules) {
+		clean := r.Replica.MayGrant
+		r.Replica.MayGrant = func(c *kraft.Ctx, r *kraft.Replica, m *kraft.Msg) bool {
+			voter := *r
+			if m.PreVote && voter.Role == role {
+				voter.Role = kraft.Unattached
+			}
+			return clean(c, &voter, m)
+		}
+	}
 }

@@ -27,7 +27,7 @@ type Node struct {
 	Cut kraft.Set
 	// Turn is set while this node acts and the others only respond.
 	Turn bool
-	// spare fills the padding, which an interned value must not have. See also [Node.yields].
+	// spare fills the padding, which an interned value must not have. See also [Node.yields] and [Node.hasForgottenFetch].
 	spare [7]uint8
 }
 
@@ -58,16 +58,19 @@ func CleanRules() *Rules {
 	}
 }
 
-// take runs an action of the replica, flushes its log, and applies the effect on its timer.
+// take runs an action of the replica, flushes its log if the model merges that, and applies the effect on its timer.
 func (s *system) take(n *Node, a kraft.ActionID, m *kraft.Msg, args kraft.Args) (sent []kraft.Msg, ok bool) {
 	var out, none kraft.Outbox
-	role, epoch := n.Role, n.Election.Epoch
+	old := *n
 	if !s.ctx.Take(a, &n.Replica, m, args, &out) {
 		return nil, false
 	}
 	effect := s.ctx.Timer
-	s.ctx.Take(kraft.ActionFlush, &n.Replica, nil, kraft.Args{Count: int64(n.Log.End())}, &none)
-	if n.Role != role || n.Election.Epoch != epoch {
+	if s.model.mergesFlushes() {
+		s.ctx.Take(kraft.ActionFlush, &n.Replica, nil, kraft.Args{UpTo: n.Log.End()}, &none)
+	}
+	n.noteFetch(&old, m)
+	if n.Role != old.Role || n.Election.Epoch != old.Election.Epoch {
 		n.Asked, n.Fetchers, n.Lease = 0, 0, [kraft.MaxReplicas]uint8{}
 	}
 	if effect == kraft.TimerFetched {

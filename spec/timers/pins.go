@@ -6,12 +6,13 @@ import "github.com/quorate/quorate/checker/module"
 // go test ./spec/audit -run TestConcerns -update-concerns
 var pins = map[string]module.Pin{
 	"timers-failover":      {Distinct: 14009, Depth: 119},
-	"timers-prevote":       {Distinct: 52212, Depth: 253},
-	"timers-tight":         {Distinct: 111612, Depth: 177},
+	"timers-prevote":       {Distinct: 64382, Depth: 242},
+	"timers-tight":         {Distinct: 151686, Depth: 183},
 	"timers-partial":       {Distinct: 333748, Depth: 612},
 	"timers-lease":         {Distinct: 683274, Depth: 265},
 	"timers-lease-slow":    {Distinct: 46927, Depth: 254},
-	"timers-lease-restart": {Distinct: 271783, Depth: 434},
+	"timers-lease-restart": {Distinct: 274374, Depth: 438},
 	"timers-lease-drift":   {Distinct: 257842, Depth: 254},
 	"timers-fast-failover": {Distinct: 50778, Depth: 92},
+	"timers-stall":         {Distinct: 12555, Depth: 102},
 }

@@ -16,6 +16,7 @@ const (
 	FailedOver
 	LeaseHeld
 	LeaseExpired
+	LeaderStays
 )
 
 // Properties lists the properties in the order of their bits.
@@ -27,6 +28,10 @@ var Properties = []contract.Property{
 	{Name: "FailedOver", Kind: contract.Sometimes, Doc: "a leader of a later epoch than the first commits"},
 	{Name: "LeaseHeld", Kind: contract.Sometimes, Doc: "a leader gains a lease"},
 	{Name: "LeaseExpired", Kind: contract.Sometimes, Doc: "a lease ends while its holder still leads"},
+	{
+		Name: "LeaderStays", Kind: contract.Always, Added: true, Subject: "HandleFetchResponse",
+		Doc: "a leader that a majority follows does not resign, and with Pre-Vote no voter begins a later epoch",
+	},
 }
 
 // Ghost is the history that properties need.
@@ -35,11 +40,18 @@ type Ghost struct {
 	Committed kraft.Offset
 	// Leaderless counts the rounds since there was a leader, or since the last fault.
 	Leaderless int64
+	// Outdated holds the prospective voters that may count a pre-vote of a node which has since begun to follow, or to lead.
+	// Pre-Vote cannot keep them from deposing that leader.
+	Outdated kraft.Set
+	//lint:ignore U1000 the checker hashes memory, so padding must be explicit
+	spare [7]uint8
 }
 
 // observed reports whether a step matters to [system.Observe].
 func observed(old, now *Node) bool {
-	return old.Turn && !now.Turn && now.ID == kraft.ReplicaA || old.Role != now.Role || old.Cut != now.Cut || old.HighWatermark != now.HighWatermark
+	endsRound := old.Turn && !now.Turn && now.ID == kraft.ReplicaA
+	changesRole := old.Role != now.Role || old.Election.Epoch != now.Election.Epoch || supportsLeader(old) != supportsLeader(now)
+	return endsRound || changesRole || old.Cut != now.Cut || old.HighWatermark != now.HighWatermark
 }
 
 func linked(a, b *Node) bool {
@@ -48,6 +60,13 @@ func linked(a, b *Node) bool {
 
 // Observe implements contract.System.
 func (s *system) Observe(g *Ghost, v *contract.View[Node]) contract.Props {
+	bad := LeaderStays.If(s.deposes(g, v))
+	g.noteOutdated(v)
+	return bad | s.observeTime(g, v)
+}
+
+// observeTime checks the deadline and the timers of followers.
+func (s *system) observeTime(g *Ghost, v *contract.View[Node]) contract.Props {
 	old, now, nodes := v.Old, v.P[v.Actor], v.P[:v.N]
 	if now.Role == kraft.Leader && s.model.Lease > 0 {
 		g.Committed = max(g.Committed, now.HighWatermark)
@@ -57,7 +76,8 @@ func (s *system) Observe(g *Ghost, v *contract.View[Node]) contract.Props {
 		g.Leaderless = 0
 	case old.Role == kraft.Follower && (now.Role == kraft.Prospective || now.Role == kraft.Candidate):
 		l := nodes[old.Election.Leader.Index()]
-		return FollowerStays.If(l.Role == kraft.Leader && l.Election.Epoch == old.Election.Epoch && linked(l, old))
+		isStall := old.Timer > 0
+		return FollowerStays.If(!isStall && l.Role == kraft.Leader && l.Election.Epoch == old.Election.Epoch && linked(l, old))
 	case old.Turn && !now.Turn && now.ID == kraft.ReplicaA: // a round ends
 		g.Leaderless++
 		if !needsLeader(nodes) {
@@ -116,6 +136,7 @@ func (s *system) reached(old, now *Node) contract.Props {
 func (s *system) DescribeGhost(g *Ghost) []contract.Field {
 	var fields contract.Fields
 	fields.Add("committed", fmt.Sprint(g.Committed), g.Committed > 0)
+	fields.Add("outdatedPreVotes", g.Outdated.String(), g.Outdated != 0)
 	fields.Add("roundsWithoutLeader", fmt.Sprint(g.Leaderless), g.Leaderless > 0)
 	return fields
 }

@@ -18,5 +18,6 @@ var swarm = module.Swarm{
 		{"drift=0", "drift=1"},
 		{"lease=0", "lease=5"},
 		{"fast-failover=0", "fast-failover=0", "fast-failover=1 pre-vote=1"},
+		{"stalls=0", "stalls=0", "stalls=2 pre-vote=1"},
 	},
 }

@@ -25,6 +25,7 @@ const (
 	budgetCuts
 	budgetDelays
 	budgetDrift
+	budgetStalls
 )
 
 // A message without a kind is not one of Kafka's. As a request it passes the turn on. As a response it
@@ -56,12 +57,12 @@ func newSystem(m *Model, r *Rules) *system {
 	s.info.Bounds, s.info.MaxInFlight = []string{"epochs"}, m.Voters
 	s.info.Budgets = []contract.BudgetInfo{
 		{}, {Name: "client records", Limit: m.Records}, {Name: "crashes", Limit: m.Crashes}, {Name: "cut links", Limit: m.Cuts},
-		{Name: "delays", Limit: m.Delays}, {Name: "missed ticks", Limit: m.Drift},
+		{Name: "delays", Limit: m.Delays}, {Name: "missed ticks", Limit: m.Drift}, {Name: "stalls", Limit: m.Stalls},
 	}
 	s.info.Hides = []string{
 		"Election timeouts are fixed and distinct, ascending or descending. The model omits other random timeouts.",
 		"A node has one request in flight, and a request that is ignored times out within the tick.",
-		"Writes are flushed at once, a cut link stays cut, and the voter set is static.",
+		"Writes are flushed within the tick, a cut link stays cut, and the voter set is static.",
 	}
 	s.info.FormatStep = func(who int, i contract.Instance) string {
 		switch a := kraft.ActionID(i.Action); {
@@ -127,6 +128,9 @@ var expired = []kraft.ActionID{
 
 // due emits the next step that a node must take in its turn, and reports whether there is one.
 func (s *system) due(n *Node, out *steps) bool {
+	if s.try(n, kraft.ActionFlush, kraft.Args{UpTo: n.Log.End()}, out) {
+		return true
+	}
 	if s.try(n, kraft.ActionBecomeLeader, kraft.Args{}, out) || s.try(n, kraft.ActionAppendLeaderChange, kraft.Args{}, out) ||
 		n.Role == kraft.Prospective && n.Promise == 0 && s.try(n, kraft.ActionBecomeCandidate, kraft.Args{}, out) {
 		return true
@@ -173,13 +177,12 @@ func (s *system) Local(n *Node, b contract.Budget, out *steps) {
 	case budgetRecords:
 		s.try(n, kraft.ActionAppend, kraft.Args{Count: 1}, out)
 	case budgetCrashes:
-		if next := *n; idle && n.Role != kraft.Down {
-			s.take(&next, kraft.ActionCrash, nil, kraft.Args{})
-			next.Timer, next.Promise = 0, 0
-			if !s.model.StaysDown {
-				s.restart(&next)
-			}
-			s.add(n, &next, kraft.ActionCrash, kraft.Args{}, nil, out)
+		if idle && n.Role != kraft.Down {
+			s.crash(n, out)
+		}
+	case budgetStalls:
+		if idle && n.Role == kraft.Follower && n.Timer > 0 && n.Promise == 0 {
+			s.try(n, kraft.ActionBecomeProspective, kraft.Args{}, out)
 		}
 	case budgetCuts:
 		for id := n.ID + 1; int(id) <= s.model.Voters; id++ {
@@ -188,6 +191,19 @@ func (s *system) Local(n *Node, b contract.Budget, out *steps) {
 				s.add(n, &next, actionCutLink, kraft.Args{Dst: id}, nil, out)
 			}
 		}
+	}
+}
+
+// crash emits a crash for each log that may survive it.
+func (s *system) crash(n *Node, out *steps) {
+	for keep := range s.ctx.Rules.Survivors(&n.Replica) {
+		next, args := *n, kraft.Args{Keep: keep}
+		s.take(&next, kraft.ActionCrash, nil, args)
+		next.Timer, next.Promise = 0, 0
+		if !s.model.StaysDown {
+			s.restart(&next)
+		}
+		s.add(n, &next, kraft.ActionCrash, args, nil, out)
 	}
 }
 

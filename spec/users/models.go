@@ -24,8 +24,21 @@ type Model struct {
 	Repairs bool
 	// AutoJoin lets a replica that is no voter ask for its own addition. Each request counts as one of Adds.
 	AutoJoin bool
-	// Delayed keeps fetches and resignations in flight, and Unflushed makes a flush a step of its own.
+	// Delayed keeps fetches and resignations in flight. Unflushed makes a flush a step of its own, as Crashes does too.
 	Delayed, Unflushed bool
+
+	// isSuperseded restores the releases up to 0.9, in which only Unflushed did that.
+	isSuperseded bool
+}
+
+// superseded returns a model as those releases defined it, for their checkpoints, or nil if it has not changed.
+func superseded(m *Model) (*Model, string) {
+	if m.Unflushed || m.Crashes == 0 {
+		return nil, ""
+	}
+	former := *m
+	former.isSuperseded = true
+	return &former, kraft.UnmergedFlushes
 }
 
 func (m *Model) constants() string {
@@ -37,10 +50,10 @@ func (m *Model) constants() string {
 	return text
 }
 
-// replicas returns a formed quorum whose exchanges are single steps, and whose writes are flushed at once.
+// replicas returns a formed quorum whose exchanges are single steps. Without crashes, its writes are flushed at once.
 func replicas(m kraft.Model) kraft.Model {
-	m.InFlight, m.MergeFlush, m.Formed, m.StaysDown = 1, true, true, m.Crashes > 0
-	m.Immediate = kraft.Kinds(kraft.Vote, kraft.BeginQuorumEpoch, kraft.EndQuorumEpoch, kraft.Fetch, kraft.FetchSnapshot)
+	m.InFlight, m.MergeFlush, m.Formed, m.StaysDown = 1, m.Crashes == 0, true, m.Crashes > 0
+	m.Immediate = kraft.AllKinds
 	m.Silent = kraft.Kinds(kraft.EndQuorumEpoch)
 	if m.Reads == 0 {
 		m.Silent |= kraft.Kinds(kraft.BeginQuorumEpoch)
@@ -56,7 +69,7 @@ func (m Model) derived() *Model {
 	} else if m.AutoJoin {
 		m.InFlight = 2
 	}
-	m.MergeFlush = !m.Unflushed
+	m.MergeFlush = !m.Unflushed && (m.Crashes == 0 || m.isSuperseded)
 	return &m
 }
 
@@ -151,7 +164,7 @@ var listing = module.Listing[Model, Rules]{
 		module.Switch("unflushed", func(m *Model) *bool { return &m.Unflushed }),
 		module.Switch("settles", func(m *Model) *bool { return &m.Settles }),
 	},
-	Rename: func(m *Model, name string) { m.Name = name },
+	Rename: func(m *Model, name string) { m.Name = name }, Superseded: superseded,
 	New: func(m *Model, r *Rules, _ module.Drop) module.Subject {
 		return module.Interned(newSystem(m.derived(), r))
 	},

@@ -29,7 +29,7 @@ var Mutations = []module.Mutated[Rules]{
 		"users-client", "StateIsReplay", 3, func(r *Rules) { r.ApplyBelow = func(n *Node) kraft.Offset { return n.Log.End() } }),
 	bug("snapshot-without-sessions", "a snapshot omits the table of requests that were seen", "Ongaro 2014, 6.3",
 		"A applies a request, takes a snapshot and restarts from it. The client repeats the request, and it takes effect again.",
-		"users-repeat", "AppliedOnce", 14, func(r *Rules) {
+		"users-repeat", "AppliedOnce", 16, func(r *Rules) {
 			r.Capture = func(n *Node) State {
 				s := n.State
 				s.Session = 0
@@ -53,10 +53,10 @@ var Mutations = []module.Mutated[Rules]{
 		"users-takeover", "CommittedStable", 3, func(r *Rules) { r.ChecksCluster = func(k kraft.Kind) bool { return k != kraft.Fetch } }),
 	bug("empty-log-needs-no-repair", "a start completes an install only if it finds the old log", "tikv 12618 is of this kind",
 		"A start deletes the old log and crashes. The next one finds no log to delete, and starts with an empty log behind its snapshot.",
-		"users-repair", "StartsContiguous", 17, func(r *Rules) { r.NeedsRepair = func(n *Node) bool { return n.Files == OldLog } }),
+		"users-repair", "StartsContiguous", 19, func(r *Rules) { r.NeedsRepair = func(n *Node) bool { return n.Files == OldLog } }),
 	bug("snapshot-omits-keys", "a snapshot lacks a part of the machine's state", "a common slip",
 		"A applies a record and takes a snapshot without its key. A node that loads the snapshot lacks the key.",
-		"users-snapshot", "StateIsReplay", 4, func(r *Rules) {
+		"users-snapshot", "StateIsReplay", 5, func(r *Rules) {
 			r.Capture = func(n *Node) State {
 				s := n.State
 				s.Keys = 0

@@ -27,7 +27,7 @@ var silent = kraft.Kinds(kraft.BeginQuorumEpoch)
 
 // exchanges returns a model in which each request is answered at once, and some replicas stand in each epoch.
 func exchanges(name string, m kraft.Model, stand ...kraft.Set) kraft.Model {
-	m.Immediate = kraft.Kinds(kraft.Vote, kraft.BeginQuorumEpoch, kraft.EndQuorumEpoch, kraft.Fetch, kraft.FetchSnapshot)
+	m.Immediate = kraft.AllKinds
 	m.Name, m.Epochs, m.Stand = name, kraft.Epoch(len(stand)), stand
 	m.Silent, m.InFlight, m.MergeFlush = cmp.Or(m.Silent, silent), 1, true
 	return m

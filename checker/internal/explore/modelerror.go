@@ -51,9 +51,7 @@ func (e *ModelError) Error() string {
 	if site.during != "" {
 		p.Line("  panic in %s", site.during)
 	}
-	for _, f := range site.frames {
-		p.Line("    at %s (%s:%d)", path.Base(f.Function), f.File, f.Line)
-	}
+	b.WriteString(framesText(site.frames))
 	switch {
 	case site.trace != nil:
 		p.Line("  in the last state of this path, after %s:", report.StepsText(len(site.trace)-1))
@@ -100,6 +98,18 @@ func AsError(p any) error {
 		return err
 	}
 	return &ModelError{Cause: p, Stack: string(debug.Stack()), site: &errorSite{frames: specFrames()}}
+}
+
+// PanicSite lists the specification's calls that led to the current panic. It must be called while panicking.
+func PanicSite() string { return strings.TrimRight(framesText(specFrames()), "\n") }
+
+// framesText returns a line for each call, with its file and line.
+func framesText(frames []runtime.Frame) string {
+	var b strings.Builder
+	for _, f := range frames {
+		fmt.Fprintf(&b, "    at %s (%s:%d)\n", path.Base(f.Function), f.File, f.Line)
+	}
+	return b.String()
 }
 
 // checkerPath is the import path of the checker, with a final slash.

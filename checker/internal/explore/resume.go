@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/runset"
 	"github.com/quorate/quorate/checker/internal/store"
 	"github.com/quorate/quorate/checker/report"
@@ -33,6 +34,12 @@ func resumesPlain(opt *Options) bool {
 // it together.
 func ResumesUncorrected(opt *Options) bool {
 	return resumes(opt, func(id identity) bool { return !id.Corrected })
+}
+
+// ResumesConstants reports whether a run resumes a checkpoint of a model with these constants. All ranks must call it
+// together.
+func ResumesConstants(opt *Options, constants []contract.Constant) bool {
+	return resumes(opt, func(id identity) bool { return slices.Equal(id.Constants, constants) })
 }
 
 // resumes reports whether a run resumes a checkpoint of some kind. All ranks must call it together.

@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"slices"
 
+	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/spec/bootstrap"
@@ -107,7 +108,7 @@ func rulesOf(v module.Variant) (*composed.Rules, error) {
 func guarded(f func()) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			err = fmt.Errorf("%v", p)
+			err = fmt.Errorf("a step panics: %v\n%s", p, checker.PanicSite())
 		}
 	}()
 	f()

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"slices"
 
+	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/internal/proof/logic"
 	"github.com/quorate/quorate/spec/kraft"
@@ -132,7 +133,7 @@ var rare = []kraft.ActionID{
 func (w *walk) run() {
 	defer func() {
 		if p := recover(); p != nil {
-			w.fail("a step of %s panics: %v\n  before    %s", w.replica.ID, p, describeReplica(&w.replica))
+			w.fail("a step of %s panics: %v\n%s\n  before    %s", w.replica.ID, p, checker.PanicSite(), describeReplica(&w.replica))
 		}
 	}()
 	m := w.Model()

@@ -25,7 +25,7 @@ func (w *walk) message() kraft.Msg {
 		m.Epoch += kraft.Epoch(w.jump(2))
 	}
 	m.Kind, m.Response = w.kind()
-	if leader := r.Election.Leader; m.Response && m.Kind >= kraft.Fetch && leader != kraft.Nobody && leader != r.ID && !w.oneIn(8) {
+	if leader := r.Election.Leader; m.Response && isFetch(m.Kind) && leader != kraft.Nobody && leader != r.ID && !w.oneIn(8) {
 		m.Src = leader
 	}
 	isChunk := m.Response && m.Kind == kraft.FetchSnapshot
@@ -45,11 +45,14 @@ func (w *walk) message() kraft.Msg {
 	return m
 }
 
+// isFetch reports whether only a leader serves a kind of request.
+func isFetch(k kraft.Kind) bool { return k == kraft.Fetch || k == kraft.FetchSnapshot }
+
 // kind draws the kind of a message: mostly one that the replica's role waits for.
 func (w *walk) kind() (k kraft.Kind, response bool) {
 	switch r := &w.replica; {
 	case w.oneIn(3):
-		return kraft.Vote + kraft.Kind(w.random.IntN(int(kraft.FetchSnapshot))), w.oneIn(2)
+		return kraft.Vote + kraft.Kind(w.random.IntN(int(kraft.LastKind))), w.oneIn(2)
 	case w.oneIn(8):
 		return kraft.Vote, false
 	case r.Role == kraft.Prospective || r.Role == kraft.Candidate:
@@ -101,7 +104,7 @@ func (w *walk) fillRequest(m *kraft.Msg) {
 
 func (w *walk) fillResponse(m *kraft.Msg) {
 	r := &w.replica
-	if m.Kind >= kraft.Fetch || w.oneIn(8) {
+	if isFetch(m.Kind) || w.oneIn(8) {
 		m.Leader = m.Src
 	}
 	if w.oneIn(10) || m.Epoch == 0 {

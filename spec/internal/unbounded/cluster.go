@@ -3,6 +3,7 @@ package unbounded
 import (
 	"fmt"
 
+	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/spec/kraft/live"
@@ -175,7 +176,7 @@ func batchEnd(l *kraft.Log, o kraft.Offset) kraft.Offset {
 func guarded(run func()) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			err = fmt.Errorf("a step panics: %v", p)
+			err = fmt.Errorf("a step panics: %v\n%s", p, checker.PanicSite())
 		}
 	}()
 	run()

@@ -38,7 +38,7 @@ type schedule struct {
 	// delayed has the messages in flight, as the ids of the events that sent them. copies has an old message of each
 	// kind for each replica, which may arrive at any time and across a partition.
 	delayed []int
-	copies  [kraft.MaxReplicas][2 * (kraft.FetchSnapshot + 1)]int
+	copies  [kraft.MaxReplicas][2 * (kraft.LastKind + 1)]int
 	queued  [kraft.MaxReplicas]int
 	// replaced is the replica that has lost its disk, if any. The specification knows only one such loss.
 	replaced kraft.ID

@@ -24,6 +24,8 @@ const (
 	atomBusy              // First's timer is held: it hears its leader, has requests to send, or has won
 	atomReading           // a leader has a pending read
 	atomNoRead            // none has
+	atomOutsider          // a leader is no voter in its own set
+	atomNoOutsider        // none is
 	atomOf                // per-replica atoms follow, in groups of MaxReplicas
 )
 
@@ -36,7 +38,7 @@ const (
 )
 
 var (
-	atomNames  = []string{"early", "sound", "cutOff", "settled", "unfinished", "finished", "caughtUp", "led", "unled", "stale", "noStale", "asking", "busy", "reading", "noRead"}
+	atomNames  = []string{"early", "sound", "cutOff", "settled", "unfinished", "finished", "caughtUp", "led", "unled", "stale", "noStale", "asking", "busy", "reading", "noRead", "outsider", "noOutsider"}
 	groupNames = []string{"deserted", "keeps", "prospective", "calm"}
 )
 
@@ -104,6 +106,8 @@ func (s *LiveSystem) Atoms(replicas []*LiveReplica, network []*kraft.Msg, _ *uin
 	set |= atom(atomSettled).If(settled)
 	reading := slices.ContainsFunc(replicas, func(r *LiveReplica) bool { return r.Reading })
 	set |= atom(atomReading).If(reading) | atom(atomNoRead).If(!reading)
+	outsider := slices.ContainsFunc(replicas, func(r *LiveReplica) bool { return r.Role == kraft.Leader && !s.inner.Ctx.IsVoter(&r.Replica) })
+	set |= atom(atomOutsider).If(outsider) | atom(atomNoOutsider).If(!outsider)
 	for _, r := range replicas {
 		set |= m.of(groupDeserted, r.ID).If(r.Role == kraft.Follower && !s.hears(replicas, r))
 		if r.Role == kraft.Prospective {

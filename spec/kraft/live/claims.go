@@ -40,6 +40,10 @@ var LiveProperties = []contract.LivenessProperty{
 		Name: "ReadEnds", Form: contract.LeadsTo, P: atom(atomReading), Q: atom(atomNoRead),
 		Doc: "a read that waits for confirmations is served in the end, or the leader gives up",
 	},
+	{
+		Name: "RemovedLeaderGivesUp", Form: contract.LeadsTo, P: atom(atomOutsider), Q: atom(atomNoOutsider),
+		Doc: "a leader that is no voter any more gives up in the end, so that its node can be shut down",
+	},
 }
 
 // enoughEpochs is the number of epochs after Prefix that the protocol needs. A model with fewer epochs gives no

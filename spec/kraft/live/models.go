@@ -7,8 +7,8 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// allKinds holds every message kind. Liveness models exchange all of them in single steps.
-var allKinds = kraft.Kinds(kraft.Vote, kraft.BeginQuorumEpoch, kraft.EndQuorumEpoch, kraft.Fetch)
+// allKinds holds every message kind that needs no snapshot. Liveness models exchange all of them in single steps.
+var allKinds = kraft.AllKinds &^ kraft.Kinds(kraft.FetchSnapshot)
 
 var claims = []string{"LeaderElectedAndStays", "AppendEnds", "CatchesUp", "StaleLeaderGivesUp"}
 var progress = claims[:3] // for models in which no leader becomes stale
@@ -104,6 +104,15 @@ var LiveModels = []LiveModel{
 		},
 		Prefix: 1, First: kraft.ReplicaA, CutOff: true, Claims: []string{"CutOffLeaderGivesUp"},
 		Pin: LivePin{Distinct: 9081, Suffix: 306, Fair: 12},
+	},
+	{
+		Model: kraft.Model{
+			Name: "live-leader-removed", Why: "a leader removes itself, and one of the two voters that are left takes over",
+			Voters: 3, Epochs: 4, PreVote: kraft.All(3), Stand: kraft.Stand(kraft.JustA), Removes: 1, Changing: kraft.JustA,
+			Formed: true, InFlight: 1, Immediate: allKinds, MergeFlush: true,
+		},
+		Prefix: 1, First: kraft.ReplicaB, Claims: []string{"LeaderElectedAndStays", "RemovedLeaderGivesUp"},
+		Pin: LivePin{Distinct: 2971, Suffix: 2757, Fair: 14},
 	},
 	{
 		Model: kraft.Model{

@@ -319,6 +319,18 @@ var LivenessMutations = []LivenessMutation{
 		},
 		Stem: 4, Cycle: 3,
 	},
+	{
+		Mutation: kraft.Mutation{
+			ID: "removed-leader-stays", Title: "a leader keeps leading after its removal is committed",
+			Source: "KIP-853: the removed leader resigns",
+			Story:  "A removes itself and commits that. The voters keep fetching from it, so none of them ever leads.",
+			Override: func(r *kraft.Rules) {
+				r.IsRemoved = func(*kraft.Ctx, *kraft.Replica) bool { return false }
+			},
+			Model: "live-leader-removed", Property: "RemovedLeaderGivesUp",
+		},
+		Stem: 6, Cycle: 0,
+	},
 }
 
 // LivenessMutationNamed finds a liveness mutation by its id.

@@ -24,6 +24,11 @@ var membershipModels = []kraft.Model{
 		Voters: 3, PreVote: kraft.All(3), Epochs: 2, Removes: 1, Changing: kraft.JustA, InFlight: 1, Immediate: atOnce | kraft.Kinds(kraft.EndQuorumEpoch), Silent: kraft.Kinds(kraft.BeginQuorumEpoch, kraft.EndQuorumEpoch), Stand: kraft.Stand(kraft.JustA, kraft.AOrB), MergeFlush: true, Formed: true,
 	},
 	{
+		Name: "leader-leaves-old", Why: "without Pre-Vote: a leader that was taken out cannot stand, and moves to the next epoch",
+		Voters: 3, Epochs: 2, Removes: 1, Changing: kraft.JustA, SkipsEpochs: true, Stand: kraft.Stand(kraft.JustA, kraft.AOrB),
+		InFlight: 1, Immediate: atOnce, Silent: kraft.Kinds(kraft.BeginQuorumEpoch), MergeFlush: true, Formed: true,
+	},
+	{
 		Name: "one-of-two", Why: "of two voters the leader is taken out, and stops before the other has the record: it has to be elected once more, from outside of its own set",
 		Voters: 2, Epochs: 4, Removes: 1, Changing: kraft.JustA, InFlight: 1, Immediate: atOnce, Silent: kraft.Kinds(kraft.BeginQuorumEpoch), Stand: kraft.Stand(kraft.JustA, kraft.JustB, kraft.JustA, kraft.JustB), MergeFlush: true, Formed: true,
 	},

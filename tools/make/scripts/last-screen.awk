@@ -9,7 +9,7 @@ FILENAME == ARGV[1] {
 
 /^subject  / {
 	shown = in_table = 1
-	print "\ncheck: all pass.\n"
+	print "\ncheck: all pass."
 	print $0 "   situations"
 	next
 }
@@ -18,6 +18,12 @@ in_table && $0 == "" {
 	in_table = 0
 	print "\nSituations: the specification names cases worth testing, such as logs that have diverged. The"
 	print "column counts those that two tests led the real code into. Only known exceptions may be missing."
+	next
+}
+
+# The implementation's goals are counted for each subject alone.
+in_table && /^all five  / {
+	print
 	next
 }
 

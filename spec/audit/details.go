@@ -1,0 +1,80 @@
+package audit
+
+import (
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/checker"
+	"github.com/quorate/quorate/checker/gate"
+	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/checker/report"
+	"github.com/quorate/quorate/spec/composed"
+	"github.com/quorate/quorate/spec/kraft/live"
+)
+
+// This file has the two complete lists of the report: the guarantees, and the simplifications of the five-subject models.
+
+// writeEveryGuarantee names each safety property that a model has tested, and each liveness property that held.
+func writeEveryGuarantee(w io.Writer, g *gate.Gate) {
+	for _, m := range Specifications {
+		fmt.Fprintf(w, "\nEvery guarantee of the module %s:\n", m.Name)
+		explored := holding(g, modelsIn(m))
+		for _, p := range slices.Concat(m.Properties, []checker.Property{live.SettlesProperty}) { // only some models add Settles
+			if p.Kind != checker.Sometimes && explored.checked(p.Name) {
+				writeItem(w, p.Name+": "+p.Doc)
+			}
+		}
+		for _, name := range slices.Sorted(maps.Keys(g.Progress[m.Name])) {
+			writeItem(w, name+" (progress): "+g.Progress[m.Name][name])
+		}
+	}
+}
+
+func modelsIn(m *module.Module) (list []*module.Model) {
+	for i := range m.Models {
+		list = append(list, &m.Models[i])
+	}
+	return list
+}
+
+// fiveSubjects returns the runs of the models that have all five subjects.
+func fiveSubjects(g *gate.Gate) (list runs) {
+	for _, m := range Specifications {
+		list = append(list, holding(g, modelsIn(m))...)
+	}
+	return slices.DeleteFunc(list, func(r run) bool { return len(r.Of) < len(composed.Five) })
+}
+
+// writeSimplifications lists what those models omit. A sentence names its models, unless it applies to all.
+func writeSimplifications(w io.Writer, g *gate.Gate) error {
+	var sentences, all []string
+	models := map[string][]string{}
+	for _, r := range fiveSubjects(g) {
+		subject, err := r.New(module.Variant{})
+		if err != nil {
+			return fmt.Errorf("model %s: %w", r.Name, err)
+		}
+		for _, sentence := range subject.Info().Hides {
+			if models[sentence] == nil {
+				sentences = append(sentences, sentence)
+			}
+			models[sentence] = append(models[sentence], r.Name)
+		}
+		all = append(all, r.Name)
+	}
+	fmt.Fprintf(w, "\nEvery simplification of the models of all five subjects\n(%s):\n", strings.Join(all, ", "))
+	for _, sentence := range sentences {
+		if only := models[sentence]; len(only) < len(all) {
+			sentence += " [" + strings.Join(only, ", ") + "]"
+		}
+		writeItem(w, sentence)
+	}
+	return nil
+}
+
+func writeItem(w io.Writer, text string) {
+	fmt.Fprintf(w, "  - %s\n", strings.Join(report.Fold(text, screenWidth-4), "\n    "))
+}

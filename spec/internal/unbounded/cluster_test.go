@@ -1,0 +1,14 @@
+package unbounded
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+
+	"github.com/quorate/quorate/spec/kraft"
+)
+
+func TestPanicHasItsLocation(t *testing.T) {
+	err := guarded(func() { (&kraft.Ctx{}).BecomeLeader(&kraft.Replica{Role: kraft.Candidate}, kraft.Args{}, nil) }) // it has no rules
+	assert.Regexp(t, `a step panics: .*\n +at kraft\.\(\*Ctx\)\.BecomeLeader \(.*election\.go:\d+\)`, err)
+}
