@@ -6,6 +6,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -17,32 +18,35 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-var updateQuotes = flag.Bool("update", false, "rewrite the rules that comments quote")
+var updateQuotes = flag.Bool("update", false, "rewrite the rules that comments quote, and docs/protocol.md")
 
-const quoteHeading = "//\n// Rules:\n//\n"
+const (
+	quoteHeading = "//\n// Rules:\n//\n"
+	updateAdvice = "run: go test ./spec/kraft -run TestRulesAreQuoted -update"
+)
 
 var ruleCall = regexp.MustCompile(`\bc\.Rules\.(\w+)\(`)
 
-// source holds the parsed files of this package, without its tests.
+// source holds the parsed files of a package, without its tests.
 type source struct {
 	positions *token.FileSet
 	text      map[string]string // by file
+	files     map[string]*ast.File
 	functions []*ast.FuncDecl
 }
 
-func readSource(t *testing.T) *source {
-	names, err := filepath.Glob("*.go")
+func readSource(t *testing.T, dir string) *source {
+	names, err := filepath.Glob(filepath.Join(dir, "*.go"))
 	require.NoError(t, err)
-	s := &source{positions: token.NewFileSet(), text: map[string]string{}}
+	s := &source{positions: token.NewFileSet(), text: map[string]string{}, files: map[string]*ast.File{}}
 	for _, name := range names {
 		if strings.HasSuffix(name, "_test.go") {
 			continue
 		}
-		text, err := os.ReadFile(name)
-		require.NoError(t, err)
-		s.text[name] = strings.ReplaceAll(string(text), "\r\n", "\n")
+		s.text[name] = readText(t, name)
 		f, err := parser.ParseFile(s.positions, name, s.text[name], parser.ParseComments)
 		require.NoError(t, err)
+		s.files[name] = f
 		for _, d := range f.Decls {
 			if fn, ok := d.(*ast.FuncDecl); ok {
 				s.functions = append(s.functions, fn)
@@ -51,6 +55,8 @@ func readSource(t *testing.T) *source {
 	}
 	return s
 }
+
+func (s *source) fileNames() []string { return slices.Sorted(maps.Keys(s.files)) }
 
 func (s *source) file(n ast.Node) string { return s.positions.Position(n.Pos()).Filename }
 
@@ -119,10 +125,15 @@ func quotes(code string, definitions map[string]string, seen map[string]bool) (l
 	return list
 }
 
-// The comment of each function of the protocol ends with the rules that it calls, so that a reader need not look
-// them up.
+// A reader need not look up the rules, either in the source or on the page of the protocol.
 func TestRulesAreQuoted(t *testing.T) {
-	s := readSource(t)
+	t.Run("comments", checkComments)
+	t.Run("page", checkPage)
+}
+
+// checkComments checks that the comment of each function of the protocol ends with the rules that it calls.
+func checkComments(t *testing.T) {
+	s := readSource(t, ".")
 	definitions := s.definitions()
 	require.NotEmpty(t, definitions)
 	for _, fn := range slices.Backward(s.functions) { // so that an update keeps the offsets of the others
@@ -146,13 +157,13 @@ func TestRulesAreQuoted(t *testing.T) {
 			require.NoError(t, os.WriteFile(file, []byte(s.text[file]), 0o644))
 			continue
 		}
-		assert.Equal(t, want, comment, "run: go test ./spec/kraft -run TestRulesAreQuoted -update")
+		assert.Equal(t, want, comment, updateAdvice)
 	}
 }
 
 // A file either has a prefix that names its job, or is listed as a part of the protocol.
 func TestEveryFileIsListed(t *testing.T) {
-	s := readSource(t)
+	s := readSource(t, ".")
 	_, list, _ := strings.Cut(s.text["doc.go"], "# Files")
 	listed := map[string]bool{"doc.go": true}
 	for _, pattern := range regexp.MustCompile(`[\w*]+\.go`).FindAllString(list, -1) {

@@ -12,7 +12,7 @@ import (
 // somewhere.
 func TestGuardsOf(t *testing.T) {
 	asked, calls := map[string][]string{}, map[string][]string{}
-	for _, fn := range readSource(t).functions {
+	for _, fn := range readSource(t, ".").functions {
 		ast.Inspect(fn, func(n ast.Node) bool {
 			call, ok := n.(*ast.CallExpr)
 			if !ok {
