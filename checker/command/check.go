@@ -369,7 +369,10 @@ func (p *Program) suite(cmd *cobra.Command, f *runFlags, c *checkFlags) error {
 		}
 	}
 	if c.updatePins && g.OnlyMoved() {
-		return updatePins(g.Out, g.Moved)
+		if err := updatePins(g.Out, g.Moved); err != nil || !g.WriteOutdated() {
+			return err
+		}
+		return Violated
 	}
 	v := g.Verdict()
 	if g.OnlyMoved() && canUpdate(g.Moved) {

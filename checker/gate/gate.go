@@ -43,8 +43,10 @@ type Gate struct {
 	refused, harm string
 	// changed is set if a count differs from its pin.
 	changed bool
-	// Moved lists the new counts of the models whose pins differ. movedFailures is their share of Wrong.
+	// Moved lists the new counts of the models whose pins differ, and byHand the edits that [Gate.Outdated] has asked
+	// for. movedFailures is the share of both in Wrong.
 	Moved         []MovedPin
+	byHand        []string
 	movedFailures int
 	// explored counts the models and live models that were explored.
 	explored int
@@ -140,6 +142,7 @@ func (g *Gate) Verdict() Verdict {
 	}
 	if v == Violated {
 		fmt.Fprint(g.Out, "\nUnexpected results in the tables above:\n", strings.Join(g.summary, ""))
+		g.WriteOutdated()
 		if g.refused != "" {
 			fmt.Fprint(g.Out, g.refusal())
 		}

@@ -131,6 +131,25 @@ func TestCounterexamples(t *testing.T) {
 	assert.Equal(t, "  lamps live -model live-lamp  # violates DarkAgain\n  lamps check -model lamp      # violates Lit\n", list)
 }
 
+// A correct change gets one line for each part and a short verdict, also if a list must follow it. Any other failure does not.
+func TestOnlyMoved(t *testing.T) {
+	for _, otherFailures := range []int{0, 1} {
+		var out strings.Builder
+		g := &gate.Gate{Out: &out, Brief: true, Options: checker.Options{Context: t.Context(), Workers: 1}}
+		m := lampModule()
+		m.Models[0].Distinct++
+		require.NoError(t, g.Section("lamps", func(g *gate.Gate) error {
+			g.Outdated("list the new switch")
+			g.Wrong += otherFailures
+			return g.Modules([]*module.Module{m})
+		}))
+		assert.Equal(t, gate.Violated, g.Verdict())
+		assert.Contains(t, out.String(), "By hand: list the new switch")
+		assert.Equal(t, otherFailures == 0, strings.Contains(out.String(), "the change is safe"), out.String())
+		assert.Equal(t, otherFailures == 0, strings.Count(out.String(), "\n") < 8, out.String())
+	}
+}
+
 // The output mentions that a run ended early, even if a failure was found before that.
 func TestCutOff(t *testing.T) {
 	var out strings.Builder

@@ -2,6 +2,7 @@ package gate
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/module"
@@ -28,8 +29,23 @@ func (g *Gate) noteMoved(m *module.Module, model *module.Model, res *checker.Res
 	}
 }
 
-// OnlyMoved reports whether all checks pass, except that some counts differ from their pins. Unlike with OnlyChanged, no
-// check outside the tables of models has failed.
+// Outdated counts a failure that shows no flaw of the specification, but only that a list or a number in the source must
+// follow a change. advice names that edit.
+func (g *Gate) Outdated(advice string) {
+	g.Wrong, g.covered, g.movedFailures = g.Wrong+1, g.covered+1, g.movedFailures+1
+	g.byHand = append(g.byHand, advice)
+}
+
+// WriteOutdated writes that advice, and reports whether there is any.
+func (g *Gate) WriteOutdated() bool {
+	for _, advice := range g.byHand {
+		fmt.Fprintf(g.Out, "  %s\n", strings.Join(report.Fold("By hand: "+advice, 96), "\n    "))
+	}
+	return len(g.byHand) > 0
+}
+
+// OnlyMoved reports whether all checks pass, except that some counts differ from their pins, and perhaps some lists are
+// [Gate.Outdated]. Unlike with OnlyChanged, no other check outside the tables of models has failed.
 func (g *Gate) OnlyMoved() bool { return g.OnlyChanged() && g.Wrong == g.movedFailures }
 
 // writeMoved writes the verdict for that case.
@@ -37,4 +53,5 @@ func (g *Gate) writeMoved() {
 	fmt.Fprintf(g.Out, "\nNo model violates a property unexpectedly: the change is safe in %s.\n", report.Plural(g.explored, "model"))
 	fmt.Fprintf(g.Out, "It has altered their reachable states, so %s moved. If you did not intend to change\n", report.Plural(len(g.Moved), "pin"))
 	fmt.Fprintln(g.Out, "the behaviour, that is a mistake. Otherwise pin the new counts.")
+	g.WriteOutdated()
 }

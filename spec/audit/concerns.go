@@ -107,7 +107,7 @@ func byConcern(g *gate.Gate) error {
 	for _, name := range concerns {
 		n, note := now[name], ""
 		if n != sizes[name] {
-			g.Wrong++
+			g.Outdated(fmt.Sprintf("in spec/audit/concerns.go, set the sizes of %s to %+v", name, n))
 			note = fmt.Sprintf("* pinned in spec/audit/concerns.go: %+v", sizes[name])
 		}
 		fmt.Fprintf(tw, "%s\t%d\t%d\t%d\t%d\t%d\t%s\n", name, n.models, n.deep, n.guarantees, n.goals, n.mutations, note)
@@ -162,7 +162,11 @@ func pair(g *gate.Gate, w io.Writer, in *module.Module, mu *module.Mutation, m *
 		g.Cut = true
 		return nil
 	}
-	if !a.AsPinned() {
+	switch {
+	case a.AsPinned():
+	case a.Caught:
+		g.Outdated(fmt.Sprintf("set the length of the counterexample to the mutation %s to %d steps", mu.ID, a.Steps))
+	default:
 		g.Wrong++
 	}
 	alone := "no"

@@ -89,12 +89,18 @@ func (t *deletionTally) add(name, property, reason string) {
 // report prints the counts between the texts before and after, and compares them with the pin.
 func (t *deletionTally) report(g *gate.Gate, pinned int, before, after string) {
 	fmt.Fprintf(g.Out, "\n%scaught by a property %d, redundant there for a stated reason %d, unexplained %d%s\n", before, t.caught, t.explained, len(t.open), after)
-	if t.caught != pinned {
+	switch {
+	case t.caught < pinned: // a property may have become weaker
 		g.Wrong++
+	case t.caught > pinned:
+		g.Outdated(fmt.Sprintf("in spec/audit/deletion_report.go, raise the number of caught deletions from %d to %d", pinned, t.caught))
+	}
+	if t.caught != pinned {
 		fmt.Fprintf(g.Out, "  * pinned: %d caught\n", pinned)
 	}
 	if len(t.open) > 0 {
-		g.Wrong++
+		g.Outdated("add a property that needs each of these guards and effects, or list a reason in spec/audit (redundant.go for KRaft, " +
+			"guards.go for the others): " + strings.Join(t.open, ", "))
 		fmt.Fprintf(g.Out, "  unexplained: %s\n", strings.Join(t.open, ", "))
 	}
 }
