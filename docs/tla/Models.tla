@@ -425,8 +425,6 @@ Model_leader_leaves ==
      parts |-> 0, adds |-> 0, removes |-> 1, updates |-> 0, changing |-> {1},
      formed |-> TRUE, beginsStatic |-> FALSE]
 
-\* leader-leaves-old is omitted: the TLA+ version does not support SkipsEpochs.
-
 \* of two voters the leader is taken out, and stops before the other has the record: it has to be elected once more, from outside of its own set.
 Model_one_of_two ==
     [voters |-> 2, observers |-> 0, preVote |-> {}, epochs |-> 4, stand |-> <<{1}, {2}, {1}, {2}>>,
@@ -540,6 +538,8 @@ Model_removed_leader_reads ==
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 1, updates |-> 0, changing |-> {},
      formed |-> TRUE, beginsStatic |-> FALSE]
+
+\* leaves-epoch is omitted: the TLA+ version does not support SkipsEpochs.
 
 \* a static quorum of one, and two replicas beside it that stay observers, however often they start.
 Model_one_voter ==

@@ -18,7 +18,7 @@ func (m *Model) hides() []string {
 	add(m.OtherCluster, "The second cluster has one voter, whose log does not change.")
 	add(m.ClusterID && !m.OtherCluster && m.Foreign == 0, "There is no second cluster, and no node of one.")
 	add(m.ClusterID && m.Crashes == 0, "A node flushes meta.properties in the step that writes it.")
-	add(m.Bootstraps && m.LazyStandbys, "LazyStandbys: a controller replays no record until it leads, so only leaders take new snapshots.")
+	add(m.Bootstraps && m.LazyStandbys, "LazyStandbys: a controller replays no record until it leads, so only one that has led takes a snapshot.")
 	add(m.Bootstraps && !m.Transactions, "Transactions is off: the bootstrap is one batch. The model omits a leader that fails within it.")
 	add(m.Bootstraps && len(m.Files) == 1, "All controllers were formatted with the same bootstrap files.")
 	add(m.Crashes == 0 && m.Losses == 0, "No node crashes.")

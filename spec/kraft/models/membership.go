@@ -24,11 +24,6 @@ var membershipModels = []kraft.Model{
 		Voters: 3, PreVote: kraft.All(3), Epochs: 2, Removes: 1, Changing: kraft.JustA, InFlight: 1, Immediate: atOnce | kraft.Kinds(kraft.EndQuorumEpoch), Silent: kraft.Kinds(kraft.BeginQuorumEpoch, kraft.EndQuorumEpoch), Stand: kraft.Stand(kraft.JustA, kraft.AOrB), MergeFlush: true, Formed: true,
 	},
 	{
-		Name: "leader-leaves-old", Why: "without Pre-Vote: a leader that was taken out cannot stand, and moves to the next epoch",
-		Voters: 3, Epochs: 2, Removes: 1, Changing: kraft.JustA, SkipsEpochs: true, Stand: kraft.Stand(kraft.JustA, kraft.AOrB),
-		InFlight: 1, Immediate: atOnce, Silent: kraft.Kinds(kraft.BeginQuorumEpoch), MergeFlush: true, Formed: true,
-	},
-	{
 		Name: "one-of-two", Why: "of two voters the leader is taken out, and stops before the other has the record: it has to be elected once more, from outside of its own set",
 		Voters: 2, Epochs: 4, Removes: 1, Changing: kraft.JustA, InFlight: 1, Immediate: atOnce, Silent: kraft.Kinds(kraft.BeginQuorumEpoch), Stand: kraft.Stand(kraft.JustA, kraft.JustB, kraft.JustA, kraft.JustB), MergeFlush: true, Formed: true,
 	},
@@ -84,6 +79,11 @@ var membershipModels = []kraft.Model{
 	{
 		Name: "removed-leader-reads", Why: "the same with four voters, so that two can elect a leader while the third confirms the old one",
 		Voters: 4, Epochs: 2, Removes: 1, Reads: 1, InFlight: 1, Immediate: atOnce, Stand: kraft.Stand(kraft.JustA, kraft.JustC), MergeFlush: true, Formed: true,
+	},
+	{
+		Name: "leaves-epoch", Why: "without Pre-Vote: a leader that was taken out cannot stand, and moves to the next epoch",
+		Voters: 3, Epochs: 2, Removes: 1, Changing: kraft.JustA, SkipsEpochs: true, Stand: kraft.Stand(kraft.JustA, kraft.AOrB),
+		InFlight: 1, Immediate: atOnce, Silent: kraft.Kinds(kraft.BeginQuorumEpoch), MergeFlush: true, Formed: true,
 	},
 	{
 		Name: "one-voter", Why: "a static quorum of one, and two replicas beside it that stay observers, however often they start",
