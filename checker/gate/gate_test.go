@@ -92,8 +92,9 @@ func TestModules(t *testing.T) {
 		{"one property", func(*module.Module) {}, gate.Holds, " 1 holds "},
 		{"states", func(m *module.Module) { m.Models[0].Distinct = 3 }, gate.Violated, "2* (pinned 3)"},
 		{"what to do then", func(m *module.Module) { m.Models[0].Distinct = 3 }, gate.Violated, "pin the new counts"},
-		{"a row counts once", func(m *module.Module) { m.Models[0].Pin = module.Pin{Distinct: 3, Depth: 3} }, gate.Violated, "\n  Models of lamp, 1 of 1: lamp\nA count"},
-		{"a live row", func(m *module.Module) { m.Lives[0].Pin.Fair = 2 }, gate.Violated, "\n  Live models, 1 of 1: live-lamp\nA count"},
+		{"a row counts once", func(m *module.Module) { m.Models[0].Pin = module.Pin{Distinct: 3, Depth: 3} }, gate.Violated, "so 1 pin moved"},
+		{"a live row", func(m *module.Module) { m.Lives[0].Pin.Fair = 2 }, gate.Violated, "safe in 2 models.\nIt has altered their reachable states, so 1 pin moved"},
+		{"a pin and an action", func(m *module.Module) { m.Models[0].Distinct, m.Actions = 3, append(m.Actions, "Break") }, gate.Violated, "\n  Models of lamp, 1 of 1: lamp\n"},
 		{"depth", func(m *module.Module) { m.Models[0].Depth = 3 }, gate.Violated, "2* (pinned 3)"},
 		{"an action", func(m *module.Module) { m.Actions = append(m.Actions, "Break") }, gate.Violated, "Never reached in any model of lamp: Break"},
 		{"an action of a mutation", func(m *module.Module) { m.Actions, m.Mutants = append(m.Actions, "Break"), []string{"Break"} }, gate.Holds, ""},
@@ -128,6 +129,25 @@ func TestCounterexamples(t *testing.T) {
 	assert.NotContains(t, out.String(), "A run ended early")
 	_, list, _ := strings.Cut(out.String(), "These commands show the counterexamples:\n")
 	assert.Equal(t, "  lamps live -model live-lamp  # violates DarkAgain\n  lamps check -model lamp      # violates Lit\n", list)
+}
+
+// A correct change gets one line for each part and a short verdict, also if a list must follow it. Any other failure does not.
+func TestOnlyMoved(t *testing.T) {
+	for _, otherFailures := range []int{0, 1} {
+		var out strings.Builder
+		g := &gate.Gate{Out: &out, Brief: true, Options: checker.Options{Context: t.Context(), Workers: 1}}
+		m := lampModule()
+		m.Models[0].Distinct++
+		require.NoError(t, g.Section("lamps", func(g *gate.Gate) error {
+			g.Outdated("list the new switch")
+			g.Wrong += otherFailures
+			return g.Modules([]*module.Module{m})
+		}))
+		assert.Equal(t, gate.Violated, g.Verdict())
+		assert.Contains(t, out.String(), "By hand: list the new switch")
+		assert.Equal(t, otherFailures == 0, strings.Contains(out.String(), "the change is safe"), out.String())
+		assert.Equal(t, otherFailures == 0, strings.Count(out.String(), "\n") < 8, out.String())
+	}
 }
 
 // The output mentions that a run ended early, even if a failure was found before that.

@@ -539,6 +539,8 @@ Model_removed_leader_reads ==
      parts |-> 0, adds |-> 0, removes |-> 1, updates |-> 0, changing |-> {},
      formed |-> TRUE, beginsStatic |-> FALSE]
 
+\* leaves-epoch is omitted: the TLA+ version does not support SkipsEpochs.
+
 \* a static quorum of one, and two replicas beside it that stay observers, however often they start.
 Model_one_voter ==
     [voters |-> 1, observers |-> 2, preVote |-> {}, epochs |-> 2, stand |-> <<{1}, {2}>>,

@@ -24,7 +24,7 @@ var sizes = map[string]size{
 	"bootstrap":  {models: 17, deep: 3, guarantees: 22, goals: 26, mutations: 37},
 	"snapshot":   {models: 12, deep: 48, guarantees: 5, goals: 13, mutations: 12},
 	"cluster-id": {models: 28, deep: 3, guarantees: 25, goals: 27, mutations: 35},
-	"membership": {models: 38, deep: 115, guarantees: 3, goals: 9, mutations: 26},
+	"membership": {models: 39, deep: 115, guarantees: 3, goals: 9, mutations: 26},
 	"sessions":   {models: 5, guarantees: 6, goals: 3, mutations: 15},
 }
 
@@ -107,7 +107,7 @@ func byConcern(g *gate.Gate) error {
 	for _, name := range concerns {
 		n, note := now[name], ""
 		if n != sizes[name] {
-			g.Wrong++
+			g.Outdated(fmt.Sprintf("in spec/audit/concerns.go, set the sizes of %s to %+v", name, n))
 			note = fmt.Sprintf("* pinned in spec/audit/concerns.go: %+v", sizes[name])
 		}
 		fmt.Fprintf(tw, "%s\t%d\t%d\t%d\t%d\t%d\t%s\n", name, n.models, n.deep, n.guarantees, n.goals, n.mutations, note)
@@ -162,7 +162,11 @@ func pair(g *gate.Gate, w io.Writer, in *module.Module, mu *module.Mutation, m *
 		g.Cut = true
 		return nil
 	}
-	if !a.AsPinned() {
+	switch {
+	case a.AsPinned():
+	case a.Caught:
+		g.Outdated(fmt.Sprintf("set the length of the counterexample to the mutation %s to %d steps", mu.ID, a.Steps))
+	default:
 		g.Wrong++
 	}
 	alone := "no"

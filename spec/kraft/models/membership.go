@@ -81,6 +81,11 @@ var membershipModels = []kraft.Model{
 		Voters: 4, Epochs: 2, Removes: 1, Reads: 1, InFlight: 1, Immediate: atOnce, Stand: kraft.Stand(kraft.JustA, kraft.JustC), MergeFlush: true, Formed: true,
 	},
 	{
+		Name: "leaves-epoch", Why: "without Pre-Vote: a leader that was taken out cannot stand, and moves to the next epoch",
+		Voters: 3, Epochs: 2, Removes: 1, Changing: kraft.JustA, SkipsEpochs: true, Stand: kraft.Stand(kraft.JustA, kraft.AOrB),
+		InFlight: 1, Immediate: atOnce, Silent: kraft.Kinds(kraft.BeginQuorumEpoch), MergeFlush: true, Formed: true,
+	},
+	{
 		Name: "one-voter", Why: "a static quorum of one, and two replicas beside it that stay observers, however often they start",
 		Voters: 1, Observers: 2, Epochs: 2, Crashes: 2, InFlight: 1, Immediate: atOnce, Silent: kraft.Kinds(kraft.BeginQuorumEpoch), Stand: kraft.Stand(kraft.JustA, kraft.JustB),
 	},

@@ -66,6 +66,7 @@ var Pins = map[string]kraft.Pin{
 	"voters-truncated":                  {Distinct: 72085, Projected: 63732, Depth: 28},
 	"voters-reads":                      {Distinct: 13305, Projected: 10489, Depth: 22},
 	"removed-leader-reads":              {Distinct: 783706, Projected: 657324, Depth: 27},
+	"leaves-epoch":                      {Distinct: 2775, Projected: 2739, Depth: 19},
 	"one-voter":                         {Distinct: 733, Projected: 327, Depth: 13},
 	"to-dynamic":                        {Distinct: 62256, Projected: 57798, Depth: 27},
 	"to-dynamic-shrink":                 {Distinct: 11497, Projected: 11108, Depth: 26},
