@@ -69,9 +69,14 @@ func (v *validator) rejected(_ *node, s *state, _ *event.Event) {
 
 const refusalCode = "INCONSISTENT_CLUSTER_ID"
 
-func (v *validator) timeout(_ *node, s *state, e *event.Event) {
+// timeout validates an exit at the deadline for joining, which no voter has.
+func (v *validator) timeout(n *node, s *state, e *event.Event) {
 	blamesRefusal := s.namesCauses && strings.Contains(e.Fatal, refusalCode)
 	need(!blamesRefusal || s.n.Rejected == clusterid.Yes, "the node exits over a refusal that it has not recorded")
+	// The role at the start comes from the zero checkpoint, which still lists an initial voter after its removal.
+	if removed := n.replica != nil && n.replica.outside; removed && s.n.Role == clusterid.DynamicVoter {
+		s.n.Role = clusterid.Observer
+	}
 	v.enabled(e, v.onNode(clusterid.Timeout, s, 0, v.ids.Timeout))
 	s.stopped = true
 }

@@ -7,6 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	implnode "github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/traces"
+	entry "github.com/quorate/quorate/traces/event"
 	event "github.com/quorate/quorate/traces/event/setup"
 )
 
@@ -56,6 +58,49 @@ func TestExitsNeedACause(t *testing.T) {
 			assert.Nil(t, result.Rejection, name)
 		} else if assert.NotNil(t, result.Rejection, name) {
 			assert.Contains(t, result.Rejection.Text(), row.want, name)
+		}
+	}
+}
+
+// The zero checkpoint lists an initial voter for ever. Only its replica's voter set shows whether it has a deadline.
+func TestOnlyARemovedVoterTimesOut(t *testing.T) {
+	const cluster, dir = "A", "wFQ-guhvRCSM2RRhNjbR6A"
+	self, other := entry.Node{ID: 1, Dir: dir}, entry.Node{ID: 2, Dir: "b"}
+	for name, c := range map[string]struct {
+		role     string
+		sets     [][]entry.Node // of successive events
+		accepted bool
+	}{
+		"removed":           {event.DynamicVoter, [][]entry.Node{{other}}, true},
+		"another directory": {event.DynamicVoter, [][]entry.Node{{{ID: 1, Dir: "c"}, other}}, true},
+		"a voter":           {event.DynamicVoter, [][]entry.Node{{self, other}}, false},
+		"added again":       {event.DynamicVoter, [][]entry.Node{{other}, {self, other}}, false},
+		"no known set":      {event.DynamicVoter, [][]entry.Node{{}}, false},
+		"a static voter":    {event.StaticVoter, [][]entry.Node{{other}}, false},
+	} {
+		step := func(e event.Event) entry.Entry {
+			e.Concern, e.Node = event.ClusterID, 1
+			return entry.Entry{Setup: &e}
+		}
+		found := &event.Found{Role: c.role, Zero: true, Dirs: []event.Meta{{Form: event.V1, Cluster: cluster, Directory: dir}}}
+		entries := []entry.Entry{
+			step(event.Event{Action: "Start", Found: found, ID: new(cluster)}),
+			step(event.Event{Action: "FlushMeta"}),
+			step(event.Event{Action: "SetMemory", ID: new(cluster)}),
+			{Replica: &entry.Replica{Inc: 1, Cluster: cluster, Dir: dir}},
+		}
+		for i, voters := range c.sets {
+			state := entry.State{Has: entry.HasVoters, Voters: voters}
+			entries = append(entries, entry.Entry{Event: &entry.Event{Node: self, Inc: 1, Seq: int64(i + 1), State: state}})
+		}
+		s := NewStream(Options{})
+		for i, e := range append(entries, step(event.Event{Action: "Timeout", Fatal: "timed out"})) {
+			s.Take(&traces.Item{Entry: e, Node: 1, Line: int64(i + 1), Break: i == 0})
+		}
+		if r := s.Result().Rejection; c.accepted {
+			assert.Nil(t, r, name)
+		} else if assert.NotNil(t, r, name) {
+			assert.Contains(t, r.Text(), "guard IsWaiting", name)
 		}
 	}
 }

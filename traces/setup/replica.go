@@ -1,6 +1,10 @@
 package setup
 
-import "github.com/quorate/quorate/traces/event"
+import (
+	"slices"
+
+	"github.com/quorate/quorate/traces/event"
+)
 
 // replica is the state of a replica after its events so far. It is nil if there are none.
 type replica struct {
@@ -13,6 +17,7 @@ type replica struct {
 	leading   int32           // the epoch that the replica leads, or -1
 	begins    int64           // the start offset of that epoch
 	runs      []placed        // the records in the log
+	outside   bool            // its latest voter set lacks it
 }
 
 // placed is a run of records at an offset.
@@ -57,6 +62,9 @@ func (r *replica) take(e *event.Event) {
 	}
 	if s.Has&event.HasLogStart != 0 {
 		r.logStart = s.LogStart
+	}
+	if s.Has&event.HasVoters != 0 && len(s.Voters) > 0 {
+		r.outside = !slices.Contains(s.Voters, e.Node)
 	}
 	if s.Has&event.HasRole != 0 && s.Role != "Leader" {
 		r.leading = -1
