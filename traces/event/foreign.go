@@ -5,13 +5,20 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"regexp"
 )
+
+// jepsenJSON matches the first line of a list of objects, or an operation of Jepsen as an object.
+var jepsenJSON = regexp.MustCompile(`^\s*\[\s*\{?\s*$|^[\s[]*\{.*"type":\s*":?(?:invoke|info)"`)
 
 // Foreign returns an error that names the tool if a line is from another tool's trace, and otherwise nil. The line
 // may have a logger's prefix.
 func Foreign(line []byte) error {
 	if bytes.HasPrefix(bytes.TrimLeft(line, " \t[("), []byte("{:")) {
 		return errors.New("the file is in EDN, the format of Jepsen histories: use quorate history check")
+	}
+	if jepsenJSON.Match(line) {
+		return errors.New("the file is a Jepsen history in JSON, as elle-cli reads it: give quorate history check the history.edn or history.txt of that test")
 	}
 	var etcd struct {
 		Event struct{ Name, NID string }

@@ -2,6 +2,7 @@ package history
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -29,16 +30,26 @@ func isJepsen(lines *ndjson.Lines) bool {
 // The states of a lock, which is modelled as a register.
 const free, held = "free", "held"
 
-// jepsen reads a Jepsen history of a register or a lock, or of several with a key each ([k v] of
+const register, lock = "register", "lock"
+
+// objectOf has the kind of object of each function that clients may call.
+var objectOf = map[string]string{":read": register, ":write": register, ":cas": register, ":acquire": lock, ":release": lock}
+
+// jepsen reads a Jepsen history of a register or a lock, or of several with a key each (the field :key, or [k v] of
 // jepsen.independent). Entries are in chronological order, so their index serves as the clock. Entries of other
 // processes, such as the nemesis, become marks.
 type jepsen struct {
 	*Objects
 	in     jepsenEntries
-	open   map[int32]int  // the pending operation of each process
-	faults map[string]int // open marks, by fault name
+	open   map[int32]pending // by process
+	faults map[string]int    // open marks, by fault name
+	order  jepsenOrder
 
-	// keyed is the number of a line that shows that operations have keys, and plain of a line that shows that they
+	// The first operation decides these for all.
+	object      string
+	hasKeyField bool
+
+	// keyed is the number of a line that shows that values have keys, and plain of a line that shows that they
 	// do not. Each is 0 if there is no such line.
 	keyed, plain int64
 	pairs        []pair
@@ -53,7 +64,7 @@ type pair struct {
 func readJepsen(lines *ndjson.Lines) (*Objects, error) {
 	j := &jepsen{
 		Objects: &Objects{Header: Header{Run: lines.Name(), Clock: "index"}, Object: KeyValue},
-		in:      jepsenLines{lines}, open: map[int32]int{}, faults: map[string]int{},
+		in:      jepsenLines{lines}, open: map[int32]pending{}, faults: map[string]int{},
 	}
 	if !beginsJepsenText(lines) {
 		j.in = edn.NewReader(lines, lines.Name())
@@ -63,8 +74,8 @@ func readJepsen(lines *ndjson.Lines) (*Objects, error) {
 		if err == io.EOF && len(j.Ops) == 0 {
 			return nil, errors.New("the history has no client operations")
 		} else if err == io.EOF {
-			for _, i := range j.open {
-				j.Ops[i].Return = index
+			for _, p := range j.open {
+				j.Ops[p.op].Return = index
 			}
 			return j.Objects, nil
 		}
@@ -81,76 +92,132 @@ func readJepsen(lines *ndjson.Lines) (*Objects, error) {
 }
 
 func (j *jepsen) entry(index int64, entry *edn.Value) error {
-	kind, f, process, value := entry.Get(":type"), entry.Get(":f"), entry.Get(":process"), entry.Get(":value")
+	kind, f, process := entry.Get(":type"), entry.Get(":f"), entry.Get(":process")
 	if kind.Kind != edn.Keyword {
 		return fmt.Errorf("want a Jepsen operation (a map with :type, :f, :value and :process), found %.60s", entry)
 	}
-	if process.Kind != edn.Number {
-		what := f.String()
-		if i, ok := j.faults[what]; ok {
-			j.Marks[i].To = index
-			delete(j.faults, what)
-			return nil
-		}
-		j.faults[what] = len(j.Marks)
-		j.Marks = append(j.Marks, Mark{What: what, From: index, To: index, Note: value.String()})
+	if err := j.order.add(entry); err != nil {
+		return err
+	}
+	isNemesis := process.Text == ":nemesis" && kind.Text != ":ok"
+	if process.Kind != edn.Number && (isNemesis || objectOf[f.Text] == "") {
+		j.mark(index, f.String(), entry.Get(":value").String())
 		return nil
 	}
 	n, err := strconv.ParseInt(process.Text, 10, 32)
-	if err != nil || n < 0 {
+	if process.Kind != edn.Number || err != nil || n < 0 {
 		return fmt.Errorf(":process %s: want a number from 0 to %d", process, math.MaxInt32)
 	}
-	client := int32(n)
-	i, under := j.open[client]
 	if kind.Text == ":invoke" {
-		if under {
-			return fmt.Errorf("process %d invokes an operation before its operation at index %d has completed", client, j.Ops[i].Call)
-		}
-		j.open[client] = len(j.Ops)
-		switch f.Text {
-		case ":read", ":write", ":cas":
-		case ":acquire", ":release":
-			j.Initial = free
-		default:
-			return fmt.Errorf(":f %s: want :read, :write or :cas of a register, or :acquire or :release of a lock; use Elle for transactions", f)
-		}
-		if isTransaction(value) {
-			return fmt.Errorf("%s %.60s is a transaction: want operations on one register; use Elle for transactions", f, value)
-		}
-		op := linear.ObjectOp{Client: client, Outcome: linear.Unknown, Call: index, Return: index, Reads: f.Text == ":read"}
-		if op.Key, value, err = j.split(f.Text, value); err != nil {
-			return err
-		}
-		if op.Input, err = invoked(f.Text, value); err != nil {
-			return err
-		}
-		j.Ops = append(j.Ops, op)
-		return nil
+		return j.invoke(index, int32(n), entry)
 	}
-	if !under {
+	return j.complete(index, int32(n), entry)
+}
+
+// mark begins a fault, or ends the one with the same name.
+func (j *jepsen) mark(index int64, what, note string) {
+	if i, ok := j.faults[what]; ok {
+		j.Marks[i].To = index
+		delete(j.faults, what)
+		return
+	}
+	j.faults[what] = len(j.Marks)
+	j.Marks = append(j.Marks, Mark{What: what, From: index, To: index, Note: note})
+}
+
+func (j *jepsen) invoke(index int64, client int32, entry *edn.Value) (err error) {
+	f, key, value := entry.Get(":f"), entry.Get(":key"), entry.Get(":value")
+	if earlier, isOpen := j.open[client]; isOpen {
+		return fmt.Errorf("process %d invokes an operation before its operation at index %d has completed", client, j.Ops[earlier.op].Call)
+	}
+	object, hasKey := objectOf[f.Text], key.Kind != edn.Nil
+	if len(j.Ops) == 0 {
+		j.object, j.hasKeyField = object, hasKey
+	}
+	switch {
+	case object == "":
+		return fmt.Errorf(":f %s: want :read, :write or :cas of a register, or :acquire or :release of a lock; use Elle for transactions", f)
+	case isTransaction(value):
+		return fmt.Errorf("%s %.60s is a transaction: want operations on one register; use Elle for transactions", f, value)
+	case object != j.object:
+		return fmt.Errorf(":f %s is an operation of a %s, but earlier ones are of a %s", f, object, j.object)
+	case hasKey != j.hasKeyField:
+		return errors.New("some operations have the field :key, and others do not")
+	}
+	if err := checkFields(entry); err != nil {
+		return err
+	}
+	op := linear.ObjectOp{Client: client, Outcome: linear.Unknown, Call: index, Return: index, Reads: f.Text == ":read"}
+	if hasKey {
+		op.Key = key.String()
+	} else if op.Key, value, err = j.split(f.Text, value); err != nil {
+		return err
+	}
+	if object == lock {
+		j.Initial = free
+		if value.Kind != edn.Nil {
+			return fmt.Errorf("%s has the :value %.60s: want a lock without owners or tokens, named only by :key or as [k nil]", f, value)
+		}
+	}
+	if op.Input, err = invoked(f.Text, value); err != nil {
+		return err
+	}
+	j.open[client] = pending{op: len(j.Ops), invocation: *entry, argument: value, notBefore: j.order.latest}
+	j.Ops = append(j.Ops, op)
+	return nil
+}
+
+func (j *jepsen) complete(index int64, client int32, entry *edn.Value) error {
+	p, isOpen := j.open[client]
+	if !isOpen {
 		return fmt.Errorf("process %d completes an operation that it has not invoked", client)
 	}
 	delete(j.open, client)
-	op := &j.Ops[i]
+	op := &j.Ops[p.op]
 	op.Return = index
-	switch kind.Text {
+	switch kind := entry.Get(":type"); kind.Text {
 	case ":ok":
 		op.Outcome = linear.Known
-		if j.keyed > 0 && len(value.Items) == 2 {
-			value = value.Items[1]
-		}
-		in := op.Input.(*linear.KeyValueOp)
-		if in.Kind == linear.Get && value.Kind != edn.Nil {
-			in.Value = value.String()
-		}
-		in.There = in.Kind == linear.CompareAndSet || in.Value != "" && in.Kind == linear.Get
 	case ":fail":
 		op.Outcome = linear.Failed
 	case ":info":
 	default:
 		return fmt.Errorf(":type %s: want :invoke, :ok, :fail or :info", kind)
 	}
-	return nil
+	if err := cmp.Or(p.keeps(entry, ":f"), p.keeps(entry, ":key"), p.checkTime(entry)); err != nil {
+		return err
+	}
+	if op.Outcome != linear.Known { // there is no result, so the other fields only describe the error
+		return nil
+	}
+	if err := checkFields(entry); err != nil {
+		return err
+	}
+	in := op.Input.(*linear.KeyValueOp)
+	if in.Kind != linear.Get {
+		in.There = in.Kind == linear.CompareAndSet
+		return p.keeps(entry, ":value")
+	}
+	result, err := j.result(&p, entry.Get(":value"))
+	if in.There = result.Kind != edn.Nil; in.There {
+		in.Value = result.String()
+	}
+	return err
+}
+
+// result returns what a read has returned, without its key.
+func (j *jepsen) result(p *pending, value edn.Value) (edn.Value, error) {
+	if key := j.Ops[p.op].Key; j.keyed > 0 && value.Kind != edn.Nil {
+		if len(value.Items) != 2 || value.Items[0].String() != key {
+			return value, fmt.Errorf("the :read of key %s completes with the :value %.60s: want [%[1]s v]", key, value)
+		}
+		value = value.Items[1]
+	}
+	// Knossos copies each result into its invocation. Any other argument may name a register or a version.
+	if p.argument.Kind != edn.Nil && p.argument.String() != value.String() {
+		return value, fmt.Errorf("the :read is invoked with the :value %.60s: want nil, or [k nil] for a key", p.invocation.Get(":value"))
+	}
+	return value, nil
 }
 
 // isTransaction reports whether a value lists operations, as [[:r k nil] [:w k 1]] does. It may follow a key.

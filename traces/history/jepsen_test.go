@@ -133,3 +133,64 @@ func TestUneditedJepsenLog(t *testing.T) {
 		}
 	}
 }
+
+// calls returns a history of sequential operations of one process. Each has the fields of its invocation and, after "=>", those
+// of its completion, if they differ.
+func calls(list ...string) string {
+	var b strings.Builder
+	for _, text := range list {
+		invocation, completion, differs := strings.Cut(text, " => ")
+		if !differs {
+			completion = invocation
+		}
+		b.WriteString("{:process 0 :type :invoke " + invocation + "}\n{:process 0 :type :ok " + completion + "}\n")
+	}
+	return b.String()
+}
+
+func TestJepsenKeyField(t *testing.T) {
+	writes := []string{`:f :write :key "a" :value 1`, `:f :write :key "a" :value 2 :node "n1"`, `:f :write :key "b" :value 1`}
+	for text, want := range map[string]linear.Verdict{
+		calls(append(writes, `:f :read :key "a" => :f :read :key "a" :value 2`)...):        linear.Linearizable,
+		calls(append(writes, `:f :read :key "a" => :f :read :value 1`)...):                 linear.NotLinearizable,
+		calls(`:f :write :key 1 :value [2 3]`, `:f :read :key 1 => :f :read :value [2 3]`): linear.Linearizable,
+		calls(`:f :acquire :key 1`, `:f :acquire :key 2`):                                  linear.Linearizable,
+		calls(`:f :acquire :key 1`, `:f :acquire :key 1`):                                  linear.NotLinearizable,
+	} {
+		h, err := ReadObjects(strings.NewReader(text), "f")
+		require.NoError(t, err, text)
+		res, err := h.Check(linear.Limits{}, "")
+		require.NoError(t, err)
+		require.Equal(t, want, res.Verdict, text)
+	}
+}
+
+func TestJepsenIgnoresNoMeaning(t *testing.T) {
+	for text, want := range map[string]string{
+		calls(`:f :write :value [0 [nil 3]] => :f :write :value [0 [1 3]]`): ":value [0 [nil 3]], but completes with [0 [1 3]]",
+		calls(`:f :cas :value [1 2] => :f :cas :value false`):               "but completes with false",
+		calls(`:f :read => :f :write :value 1`):                             "the :f :read, but completes with :write",
+		calls(`:f :read :key 1 => :f :read :key 2`):                         "the :key 1, but completes with 2",
+		calls(`:f :read => :f :read :key 2`):                                "the :key nil, but completes with 2",
+		calls(`:f :read :key 1`, `:f :read`):                                "some operations have the field :key",
+		calls(`:f :read :value [1 nil] => :f :read :value [2 5]`):           "the :read of key 1 completes with the :value [2 5]",
+		calls(`:f :read :value :x => :f :read :value 5`):                    "the :read is invoked with the :value :x",
+		calls(`:f :write :register 2 :value 1`):                             "the field :register is unknown",
+		calls(`:f :read => :f :read :value 1 :version 7`):                   "the field :version is unknown",
+		calls(`:f :write :value 1 :value 2`):                                "the field :value occurs twice",
+		calls(`:f :acquire :value "lock-1"`):                                `:acquire has the :value "lock-1"`,
+		calls(`:f :acquire => :f :acquire :value {:fence 3}`):               "but completes with {:fence 3}",
+		calls(`:f :acquire`, `:f :read`):                                    "earlier ones are of a lock",
+		calls(`:f :read :index 5`, `:f :read :index 2`):                     ":index 2 follows :index 5",
+		calls(`:f :read :time 50`, `:f :read :time 20`):                     "completes at :time 20",
+		calls(`:f :read`) + `{:process "c1" :type :invoke :f :write}`:       `:process "c1": want a number`,
+		calls(`:f :read`) + `{:type :invoke :f :write}`:                     ":process nil: want a number",
+	} {
+		_, err := ReadObjects(strings.NewReader(text), "f")
+		require.ErrorContains(t, err, want, text)
+	}
+	for _, text := range []string{`[{"process":1,"type":"invoke","f":"read"}]`, "[\n  {\n", `{"type":"invoke","f":"read"}`} {
+		_, err := Read(strings.NewReader(text+"\n"), "f")
+		require.ErrorContains(t, err, "a Jepsen history in JSON", text)
+	}
+}
