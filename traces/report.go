@@ -131,6 +131,8 @@ func (v *validator) mismatch(n int) *Rejection {
 		}
 	case best.Digests > 0 && best.Digests == best.N:
 		r.Why = v.otherDigest(&best)
+	case best.Rule != "":
+		r.Why = best.Rule
 	case e.Action == "":
 		r.Why = "no action of the specification has this effect here"
 	case best.Taken:

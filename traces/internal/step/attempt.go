@@ -320,7 +320,12 @@ func (v *Verifier) attemptWith(w *View, n int, base *kraft.Replica, a kraft.Acti
 	o := v.outcome()
 	o.Replica, o.Action = *base, a
 	o.Crashed, o.Hidden, o.Stutter, o.HasSent, o.OmittedSend, o.Forgets, o.SentRead = nil, nil, false, false, false, false, 0
-	if !v.Act(a, &o.Replica, m, args) {
+	taken := v.Act(a, &o.Replica, m, args)
+	if !taken && c.Verbose && v.respondInstead(a, base, &o.Replica, m, args) {
+		taken = true
+		c.N++ // the event is no step, whatever else differs
+	}
+	if !taken {
 		v.Outcomes = v.Outcomes[:len(v.Outcomes)-1]
 		c.Blocked = true
 		c.N++
@@ -342,6 +347,9 @@ func (v *Verifier) attemptWith(w *View, n int, base *kraft.Replica, a kraft.Acti
 		}
 	}
 	v.compare(c, w, n, base, o, l, e)
+	if c.Verbose && c.N > before {
+		c.Rule = v.brokenRule(base, o, m, c.List)
+	}
 	if c.N > before {
 		v.Outcomes = v.Outcomes[:len(v.Outcomes)-1]
 	}

@@ -99,6 +99,8 @@ type Comparison struct {
 	// Guard is the guard that blocked the action, if known, and Values are its inputs.
 	Guard  kraft.Guard
 	Values string
+	// Rule states the rule of the protocol that the differences break, or is empty.
+	Rule string
 	// Guessed is the action that the message of an unnamed event implies.
 	Guessed string
 	// Digests counts the differing digests. Seen is the first event that had a digest for the same records.
