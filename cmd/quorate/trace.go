@@ -73,12 +73,16 @@ used up, states differ for an unknown reason, or Kafka's logs do not show enough
 			}
 			var recordings []traces.Recording
 			var err error
+			check := judgeRecording
 			if kafkaLog {
 				w := cmd.OutOrStdout()
 				if asJSON {
 					w = cmd.ErrOrStderr()
 				}
-				if recordings, err = kafkaLogs(w, args); err != nil {
+				recordings, err = kafkaLogs(w, args)
+				if at, ok := errors.AsType[*kafkalog.Error](err); ok && errors.Is(at.Err, kafkalog.ErrUsedDisk) {
+					recordings, check = []traces.Recording{{Name: nameOf(args), Run: new(traces.Run)}}, noVerdict(at)
+				} else if err != nil {
 					return err
 				}
 			} else {
@@ -100,7 +104,7 @@ used up, states differ for an unknown reason, or Kafka's logs do not show enough
 					opt.Run.Kafka = recordings[0].Run.Kafka
 				}
 			}
-			return checkTraces(cmd, recordings, judgeRecording, opt, asJSON, stats, &out)
+			return checkTraces(cmd, recordings, check, opt, asJSON, stats, &out)
 		},
 	}
 	command.Profiled(cmd)
@@ -159,6 +163,14 @@ func nameOf(files []string) string {
 
 // judging checks one run.
 type judging func(*traces.Recording, traces.Options) (*judge.Report, error)
+
+// noVerdict returns the check for logs that cannot be validated.
+func noVerdict(at *kafkalog.Error) judging {
+	return func(*traces.Recording, traces.Options) (*judge.Report, error) {
+		reason := &traces.Rejection{File: at.File, Line: at.Line, Node: -1, Why: at.Err.Error()}
+		return &judge.Report{Traces: &traces.Result{Verdict: traces.Undecided, Rejection: reason}}, nil
+	}
+}
 
 // judgeRecording checks a run, with the files beside its traces.
 func judgeRecording(rec *traces.Recording, opt traces.Options) (*judge.Report, error) {

@@ -44,10 +44,13 @@ func match(nodes map[int32]*node) []error {
 			got[c] = append(got[c], r)
 		}
 	}
-	var clocks skews
+	clocks := skews{}
 	if sharedIDs(order, got, sent) {
 		for _, c := range order {
 			pairByID(got[c], sent[c])
+			if len(sent[c]) > 0 { // the nodes of a simulation share a clock
+				clocks[link{c.from, c.to}], clocks[link{c.to, c.from}] = skew{}, skew{}
+			}
 		}
 	} else {
 		clocks = pairInOrder(order, got, sent)

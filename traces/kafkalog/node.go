@@ -88,6 +88,8 @@ type node struct {
 	traced bool
 	moved  *Error
 	failed error
+	// used is the first start, if it found an epoch on the disk. No line shows the records that it found with it.
+	used *Error
 	// last is the previous line. fresh is set at the start of a file. again is set while the file's lines repeat
 	// those of another file.
 	last         stampedText
@@ -193,20 +195,26 @@ func (n *node) timer(*logline.Entry, string) error {
 	return nil
 }
 
-// untraced returns an error if the node changes roles without logging any message, so that its log cannot be
-// validated.
-func (n *node) untraced() error {
-	if n.traced || n.moved == nil {
-		return nil
+// ErrUsedDisk is wrapped by the error for a log that begins after its node's first start. Such a log is not malformed.
+var ErrUsedDisk = errors.New("its earlier state is unknown: validation needs the log since the first start on that disk")
+
+// unusable returns the reason why the node's log cannot be validated, or nil: the node changes roles without logging any
+// message, or begins on a used disk.
+func (n *node) unusable() error {
+	if !n.traced && n.moved != nil {
+		at := *n.moved
+		at.Err = fmt.Errorf("node %d: the log has no messages, as at level INFO or DEBUG, so it cannot be validated: set the logger %s to TRACE before the process starts",
+			n.id, raft)
+		return &at
 	}
-	at := *n.moved
-	at.Err = fmt.Errorf("node %d: the log has no messages, as at level INFO or DEBUG, so it cannot be validated: set the logger %s to TRACE before the process starts",
-		n.id, raft)
-	return &at
+	if n.used != nil {
+		return n.used
+	}
+	return nil
 }
 
 // next processes the node's next line, and reports whether its kind is known. An error before the first TRACE line
-// is deferred until such a line or the end of the log, since untraced gives a better message.
+// is deferred until such a line or the end of the log, since unusable gives a better message.
 func (n *node) next(l *logline.Entry) (known bool, err error) {
 	h := handlerOf(l.Text)
 	if h == nil {
@@ -214,7 +222,7 @@ func (n *node) next(l *logline.Entry) (known bool, err error) {
 	}
 	n.traced = n.traced || h.trace
 	if n.failed != nil {
-		if !n.traced || n.observed(n.id) {
+		if !n.traced || n.used != nil || n.observed(n.id) {
 			return true, nil
 		}
 		return true, n.failed
@@ -224,7 +232,7 @@ func (n *node) next(l *logline.Entry) (known bool, err error) {
 	if e := (*Error)(nil); errors.As(err, &e) && e.Line == l.Line && strings.Count(l.Text, "(") > strings.Count(l.Text, ")") {
 		e.Err = fmt.Errorf("%w: the line is truncated, for example by syslog's length limit or by a kill", e.Err)
 	}
-	if err != nil && (!n.traced && n.moved != nil || n.observed(n.id)) {
+	if err != nil && (n.unusable() != nil || n.observed(n.id)) {
 		n.failed, err = err, nil
 	}
 	return true, err

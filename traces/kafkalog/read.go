@@ -173,10 +173,10 @@ func sorted(nodes map[int32]*node) []int32 { return slices.Sorted(maps.Keys(node
 func (log *Log) leaveOut(nodes map[int32]*node) error {
 	usable := false // whether any voter's log is usable
 	for id, n := range nodes {
-		usable = usable || n.traced && !n.observed(id)
+		usable = usable || n.traced && n.used == nil && !n.observed(id)
 	}
 	for _, id := range sorted(nodes) {
-		err := nodes[id].untraced()
+		err := nodes[id].unusable()
 		if err == nil && nodes[id].observed(id) {
 			err = nodes[id].failed
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces"
 	"github.com/quorate/quorate/traces/event"
+	"github.com/quorate/quorate/traces/internal/step"
 )
 
 // finish ends all events, matches requests, and describes the run.
@@ -34,6 +35,8 @@ func (log *Log) finish(nodes map[int32]*node) error {
 	if err = cmp.Or(err, pending); err != nil {
 		return err
 	}
+	// A log that ends during the first start shows no step.
+	maps.DeleteFunc(nodes, func(_ int32, n *node) bool { return len(n.events) == 0 })
 	names := newReplicas(nodes, q)
 	if names.newDisks == nil {
 		forgetDisks(nodes)
@@ -44,7 +47,7 @@ func (log *Log) finish(nodes map[int32]*node) error {
 	}
 	log.LeftOut = append(log.LeftOut, match(nodes)...)
 	for _, id := range slices.Sorted(maps.Keys(q.everVoters)) {
-		if nodes[id] == nil || len(nodes[id].events) == 0 {
+		if nodes[id] == nil || len(nodes[id].events) == 0 || lacksFirstDisk(nodes, id) {
 			log.Missing = append(log.Missing, id)
 		}
 	}
@@ -73,6 +76,20 @@ func (log *Log) finish(nodes map[int32]*node) error {
 	}
 	log.describe(nodes, q, names)
 	return nil
+}
+
+// lacksFirstDisk reports whether a node's log begins on a new disk, and other nodes have heard from its first one.
+func lacksFirstDisk(nodes map[int32]*node, id int32) bool {
+	if slices.ContainsFunc(nodes[id].processes, func(p *process) bool { return p.replica == id }) {
+		return false
+	}
+	isFromIt := func(e *recorded) bool { return e.Recv != nil && step.IDOf(e.Recv).Sender() == id }
+	for _, n := range nodes {
+		if slices.ContainsFunc(n.events, isFromIt) {
+			return true
+		}
+	}
+	return false
 }
 
 // unanswered returns an error for each request whose response is missing, unless the process ended there.

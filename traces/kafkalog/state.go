@@ -2,6 +2,7 @@ package kafkalog
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 
 	"github.com/quorate/quorate/internal/doctor/logline"
@@ -62,6 +63,10 @@ func (n *node) transition(l *logline.Entry, rest string) error {
 	case from == "": // a start
 		if !started {
 			return l.Fail("the initial transition does not follow a process start")
+		}
+		if isFirst := len(n.stops) == 0; isFirst && s.Epoch > 0 {
+			why := fmt.Errorf("node %d starts in epoch %d, on a disk that it has used before, so %w", n.id, s.Epoch, ErrUsedDisk)
+			n.used = &Error{File: l.File, Line: l.Line, Err: why}
 		}
 	case s.Role == "Resigned" && n.resignation != nil:
 		e = n.resignation
@@ -132,6 +137,9 @@ func (n *node) highWatermark(l *logline.Entry, rest string) error {
 	}
 	if n.cur == nil {
 		return l.Fail("no event explains the change of the high watermark")
+	}
+	if !n.traced { // a sole voter needs no message to lead, but logs its appends at TRACE
+		return l.Fail("no append or message explains the high watermark: was %s at TRACE from the process's start?", raft)
 	}
 	if n.cur.records > 0 {
 		// A leader computes its high watermark just before it flushes (docs/divergence.md).

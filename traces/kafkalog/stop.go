@@ -32,8 +32,11 @@ func (n *node) stop(restarted int64) {
 		return
 	}
 	s := stop{inc: n.inc, when: n.active, restarted: restarted}
-	if n.known.Role == "" { // the process failed to start
+	if n.known.Role == "" { // the process failed to start, or the log ends during its start
 		n.end()
+		if last := len(n.stops) - 1; last >= 0 { // the node has logged no step since its last stop
+			n.stops[last].restarted = restarted
+		}
 		return
 	}
 	if e := n.cur; e != nil && n.after == nil && e.Recv != nil && e.Send == nil {
@@ -45,9 +48,17 @@ func (n *node) stop(restarted int64) {
 
 // stopBefore returns the stop after which a node sent a message that arrived at some time. It returns nil if the
 // node was logging then, or if the logs have no times.
-func (n *node) stopBefore(arrived int64, k skew) *stop {
+func (n *node) stopBefore(arrived int64, clocks skews, to int32) *stop {
+	bounds, measured := clocks[link{n.id, to}]
+	k := bounds.estimate()
 	for i := range n.stops {
-		if s := &n.stops[i]; arrived != 0 && s.when != 0 && s.when <= arrived-k.least && arrived-k.most < s.restarted {
+		s := &n.stops[i]
+		if arrived == 0 || s.when == 0 {
+			continue
+		}
+		// A short log has few exchanges that bound the skew, or none. Any skew within those bounds may be the true one.
+		mayFollowEnd := s.restarted == never && (!measured || s.when <= arrived-bounds.least)
+		if mayFollowEnd || s.when <= arrived-k.least && arrived-k.most < s.restarted {
 			return s
 		}
 	}
@@ -72,7 +83,7 @@ func findUnlogged(nodes map[int32]*node, clocks skews, order []content, got map[
 		if nodes[from] == nil {
 			return nil
 		}
-		switch s := nodes[from].stopBefore(arrived, clocks[link{from, to}].estimate()); {
+		switch s := nodes[from].stopBefore(arrived, clocks, to); {
 		case s == nil || s.completed:
 		case s.restarted != never:
 			s.completed = true

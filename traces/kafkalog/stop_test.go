@@ -111,3 +111,55 @@ func TestWrongResponseAtTheEndOfALog(t *testing.T) {
 	require.Equal(t, traces.Rejected, res.Verdict)
 	require.EqualValues(t, last, res.Rejection.Line)
 }
+
+// The logs of the other nodes have messages from node 1's new process, whose own log ends before its first step.
+func TestLogEndsDuringARestart(t *testing.T) {
+	const run = "kafka-4.4.0-diverging"
+	first := linesOf(t, run+"-1")
+	restart := find(t, first, find(t, first, 0, "Reading KRaft snapshot")+1, "Reading KRaft snapshot")
+	logs := [][]string{first[:restart+1], linesOf(t, run+"-2"), linesOf(t, run+"-3")}
+	require.NotEmpty(t, requireAccepted(t, logs, run).LeftOut)
+}
+
+// byNode splits the log of a hosted run, whose nodes have the ids from 1.
+func byNode(t *testing.T, name string, nodes int) (logs [][]string) {
+	lines := linesOf(t, "hosted/"+name)
+	for id := 1; id <= nodes; id++ {
+		isOfOther := func(line string) bool { return !strings.Contains(line, fmt.Sprintf("id=%d]", id)) }
+		logs = append(logs, slices.DeleteFunc(slices.Clone(lines), isOfOther))
+	}
+	return logs
+}
+
+func TestLogsWithLittleOfANode(t *testing.T) {
+	logs := byNode(t, "faults", 4)
+	logs[3] = logs[3][:1]
+	requireAccepted(t, logs, "an observer's log ends during its first start")
+
+	logs = byNode(t, "faults", 4)
+	logs[0] = logs[0][:find(t, logs[0], 0, "Completed transition to ProspectiveState")+1]
+	requireAccepted(t, logs, "a log ends before an exchange shows the skew of its clock")
+
+	logs = byNode(t, "new-disk", 4)
+	logs[2] = logs[2][find(t, logs[2], find(t, logs[2], 0, "Reading KRaft snapshot")+1, "Reading KRaft snapshot"):]
+	require.Equal(t, []int32{3}, requireAccepted(t, logs, "a log begins on the node's second disk").Missing)
+}
+
+func TestLogBeginsOnAUsedDisk(t *testing.T) {
+	logs := releasedLogs(t)
+	logs[0] = logs[0][find(t, logs[0], find(t, logs[0], 0, "Reading KRaft snapshot")+1, "Reading KRaft snapshot"):]
+	log := requireAccepted(t, logs, "the other nodes can be validated")
+	require.Equal(t, []int32{1}, log.Missing)
+	require.ErrorIs(t, log.LeftOut[0], kafkalog.ErrUsedDisk)
+
+	_, err := kafkalog.Read(write(t, "1.log", logs[0]))
+	require.ErrorIs(t, err, kafkalog.ErrUsedDisk)
+}
+
+// A sole voter runs at INFO, and is restarted at TRACE.
+func TestTraceBeginsAtARestart(t *testing.T) {
+	lines := linesOf(t, "hosted/upgrade")
+	atInfo := slices.DeleteFunc(slices.Clone(lines), func(line string) bool { return !strings.Contains(line, "] INFO ") })
+	_, err := kafkalog.Read(write(t, "1.log", slices.Concat(atInfo, lines)))
+	require.ErrorContains(t, err, "at TRACE from the process's start")
+}
