@@ -107,6 +107,8 @@ type Recording struct {
 	Dir    string // set if Inputs are all the traces in this directory
 	// Nodes lists the nodes that have recorded a [Stream]. It is nil for other traces.
 	Nodes []int32
+	// SharedCluster is a cluster id that another of the runs found has too, or empty. Runs are not compared with each other.
+	SharedCluster string
 }
 
 // runOf reads a directory's run.json, or returns nil if there is none.
@@ -176,6 +178,12 @@ func find(paths []string, unpack bool) (*Found, error) {
 		return nil, err
 	}
 	found := &Found{Separate: files.Separate, files: files}
+	runsOf := map[string]int{}
+	for _, run := range files.Runs {
+		for _, id := range run.Clusters {
+			runsOf[id]++
+		}
+	}
 	for _, run := range files.Runs {
 		var paths []string
 		for _, f := range run.Files {
@@ -187,6 +195,9 @@ func find(paths []string, unpack bool) (*Found, error) {
 			return nil, err
 		}
 		rec.Name, rec.Dir, rec.Nodes = run.Name, run.Dir, run.Nodes
+		if i := slices.IndexFunc(run.Clusters, func(id string) bool { return runsOf[id] > 1 }); i >= 0 {
+			rec.SharedCluster = run.Clusters[i]
+		}
 		for i, f := range run.Files {
 			if f.Name != f.Path { // it was unpacked
 				rec.Inputs[i].Where = func(line int64) (string, int64) { return f.Name, line }

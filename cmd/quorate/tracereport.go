@@ -30,6 +30,7 @@ func checkTraces(cmd *cobra.Command, list []traces.Recording, check judging, opt
 	}
 	var text traceText
 	worst, verdicts := command.Holds, map[string]int{}
+	accepted := map[string]int{} // by shared cluster id
 	for i := range list {
 		rec := &list[i]
 		o := opt
@@ -45,11 +46,14 @@ func checkTraces(cmd *cobra.Command, list []traces.Recording, check judging, opt
 		}
 		worst = worst.Worse(traceExits[r.Verdict()])
 		verdicts[r.VerdictText()]++
+		if r.Verdict() == traces.Accepted && rec.SharedCluster != "" {
+			accepted[rec.SharedCluster]++
+		}
 		if out.Draws() {
 			out.Behaviours = append(out.Behaviours, diagrams(rec.Name, r)...)
 		}
 		if asJSON {
-			err = json.NewEncoder(w).Encode(newTraceReport(rec.Name, r))
+			err = json.NewEncoder(w).Encode(newTraceReport(rec, r))
 		} else {
 			text.add(rec.Name, r, cost)
 		}
@@ -58,6 +62,7 @@ func checkTraces(cmd *cobra.Command, list []traces.Recording, check judging, opt
 		}
 	}
 	label, verdict := sumVerdicts(verdicts)
+	verdict += notCompared(accepted)
 	if !asJSON {
 		text.notes = append(text.notes, label+": "+verdict)
 	}
@@ -80,6 +85,17 @@ func sumVerdicts(runs map[string]int) (label, text string) {
 	return "verdicts", strings.Join(list, ", ")
 }
 
+// notCompared returns the end of the last line, given the number of accepted runs with each cluster id. Such runs may be
+// one cluster before and after it lost all its disks or was restored.
+func notCompared(accepted map[string]int) (text string) {
+	for _, id := range slices.Sorted(maps.Keys(accepted)) {
+		if accepted[id] > 1 {
+			text += fmt.Sprintf("; %d accepted runs share the cluster id %s, and were not compared with each other", accepted[id], id)
+		}
+	}
+	return text
+}
+
 // traceText is a table with a row for each run, and the paragraphs below it.
 type traceText struct{ rows, notes []string }
 
@@ -95,7 +111,7 @@ func (t *traceText) add(name string, r *judge.Report, cost *measure) {
 	}
 	if verdict == traces.Rejected { // the check has ended early, but the rejection may rest on an assumed message
 		note(s.PartialText())
-	} else {
+	} else if len(s.Nodes) > 0 {
 		note(strings.Join(r.Coverage(), "\n  "))
 	}
 	note(s.TornText())
@@ -152,14 +168,16 @@ type traceReport struct {
 	*traces.Result
 	// Why is the reason for any verdict but accepted.
 	Why string `json:"why,omitempty"`
+	// SharedCluster is the cluster id, if another run has it too. The runs were not compared.
+	SharedCluster string `json:"sharedCluster,omitempty"`
 	// Concerns is the result for the bootstrap and cluster-id events, if they were recorded.
 	Concerns *setup.Result `json:"concerns,omitempty"`
 	// Calls is the result for the state machine calls and append results, if they were recorded.
 	Calls *calls.Result `json:"calls,omitempty"`
 }
 
-func newTraceReport(name string, r *judge.Report) traceReport {
-	out := traceReport{Name: name, Result: new(*r.Traces), Concerns: r.Setup, Calls: r.Calls}
+func newTraceReport(rec *traces.Recording, r *judge.Report) traceReport {
+	out := traceReport{Name: rec.Name, SharedCluster: rec.SharedCluster, Result: new(*r.Traces), Concerns: r.Setup, Calls: r.Calls}
 	out.Verdict = r.Verdict()
 	if out.Verdict == traces.Accepted {
 		return out

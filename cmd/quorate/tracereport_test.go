@@ -74,3 +74,14 @@ func TestSetupEventsBelongToTheirNode(t *testing.T) {
 		assert.Contains(t, out, want)
 	}
 }
+
+func TestRunsOfOneClusterAreNamed(t *testing.T) {
+	const first, second = "../../traces/judge/testdata/rotating", "../../traces/judge/testdata/same-ids"
+	code, stdout, _ := quorate("trace", "check", first, second)
+	assert.Equal(t, exitHolds, code)
+	assert.Regexp(t, `verdicts: 2 accepted; 2 accepted runs share the cluster id \S+, and were not compared with each other\n$`, stdout)
+	_, stdout, _ = quorate("trace", "check", "-json", first, second)
+	assert.Equal(t, 2, strings.Count(stdout, `"sharedCluster":`))
+	_, stdout, _ = quorate("trace", "check", first)
+	assert.NotContains(t, stdout, "share the cluster id")
+}

@@ -148,7 +148,6 @@ func TestSeparateRuns(t *testing.T) {
 		"side by side":  {layout{}.place(a, "a", 1, 2, 3).place(b, "b", 1, 2, 3), []traces.Verdict{accepted, accepted}},
 		"on each host":  {layout{}.place(bad, "h%d/a", 1, 2, 3).place(b, "h%d/b", 1, 2, 3), []traces.Verdict{accepted, rejected}},
 		"one directory": {layout{}.place(bad, "a", 1, 2, 3).place(b, "b", 1, 2, 3).each(numbered), []traces.Verdict{accepted, rejected}},
-		"other nodes":   {layout{}.place(a, "h%d", 1).place(b, "h%d", 2, 3), []traces.Verdict{accepted, accepted}},
 		"edited copy":   {layout{}.place(a, "a/h%d", 1, 2, 3).place(bad, "b/h%d", 1, 2, 3), []traces.Verdict{accepted, rejected}},
 		"edited host":   {layout{}.place(a, "h%d", 1, 2, 3).place(bad, "other", 3), []traces.Verdict{accepted, traces.Undecided}},
 	} {
@@ -156,6 +155,31 @@ func TestSeparateRuns(t *testing.T) {
 		require.NoError(t, err, name)
 		assert.Equal(t, c.want, verdicts(got), name)
 	}
+}
+
+// Nodes 2 and 3 have begun again without their disks and recordings, as the files of a second run show it. Only node 1
+// knows the commits that they have lost.
+func TestNodesOfOneClusterAreCheckedTogether(t *testing.T) {
+	before, after := load(t, rotating, event.BinaryExt, false), load(t, sameIDs, event.BinaryExt, false)
+	for name, files := range map[string]layout{
+		"one directory":              layout{}.place(before, ".", 1).place(after, ".", 2, 3),
+		"a directory for each host":  layout{}.place(before, "h%d", 1).place(after, "h%d", 2, 3),
+		"an old recording was saved": layout{}.place(before, "h%d", 1).place(after, "h%d", 2, 3).with(savedAs("h2/old", before, 2)),
+	} {
+		got, err := checkAll(files.write(t))
+		require.NoError(t, err, name)
+		assert.Equal(t, []traces.Verdict{traces.Rejected}, verdicts(got), name)
+	}
+}
+
+// savedAs returns the files of a node under other names.
+func savedAs(prefix string, r *recording, node int) layout {
+	return layout{}.place(r, ".", node).each(func(i int, _ string, b []byte) (string, []byte) { return fmt.Sprint(prefix, i), b })
+}
+
+func (l layout) with(more layout) layout {
+	maps.Copy(l, more)
+	return l
 }
 
 // A file that is missing between two others is a gap, and does not begin another run.

@@ -11,6 +11,9 @@ import (
 // facts holds the evidence in some files about the run that they come from.
 type facts struct {
 	disks map[event.Node]bool // of the recording nodes
+	// clusters has the ids that the recording nodes start with or learn, and voters the members of all their voter sets.
+	clusters map[string]bool
+	voters   map[int32]bool
 	// formatted has the times of the files in which each node formats a disk, in Unix milliseconds.
 	formatted map[int32]span
 	// processes has the connection ranges of each incarnation that is recorded or heard from. They are random, and so
@@ -53,6 +56,7 @@ func widen[K comparable](spans map[K]span, key K, s span) {
 func newFacts() *facts {
 	return &facts{
 		disks: map[event.Node]bool{}, formatted: map[int32]span{}, processes: map[incarnation]map[int64]bool{},
+		clusters: map[string]bool{}, voters: map[int32]bool{},
 		messages: map[connection]span{}, events: map[recorded]span{}, time: noSpan, log: noSpan,
 	}
 }
@@ -82,7 +86,12 @@ func (f *facts) read(s *source) {
 			if r := e.Replica; r != nil {
 				own = recorded{connection{incarnation{p.node, r.Inc}, r.Conns}, p.process}
 				f.noteProcess(own.connection)
+				f.noteCluster(r.Cluster)
+				for _, id := range r.Voters {
+					f.voters[id] = true
+				}
 			}
+			f.noteCluster(e.Cluster)
 			if e.Setup != nil && (e.Setup.Action == "BeginFormat" || e.Setup.Action == "Format") {
 				widen(f.formatted, p.node, span{file, file})
 			}
@@ -99,11 +108,20 @@ func (f *facts) read(s *source) {
 	}
 }
 
+func (f *facts) noteCluster(id string) {
+	if id != "" {
+		f.clusters[id] = true
+	}
+}
+
 func (f *facts) noteEvent(e *event.Event, own recorded) {
 	if own.recorder != 0 {
 		widen(f.events, own, span{e.Seq, e.Seq})
 	}
 	f.disks[e.Node] = true
+	for _, v := range e.State.Voters {
+		f.voters[v.ID] = true
+	}
 	f.log = f.log.with(span{e.State.LogEnd, e.State.LogEnd})
 	if e.Recv != nil {
 		f.noteMessage(e.Recv)
@@ -133,6 +151,8 @@ func (f *facts) noteProcess(c connection) {
 
 func (f *facts) add(o *facts) {
 	maps.Copy(f.disks, o.disks)
+	maps.Copy(f.clusters, o.clusters)
+	maps.Copy(f.voters, o.voters)
 	for inc, ranges := range o.processes {
 		for n := range ranges {
 			f.noteProcess(connection{inc, n * event.ConnsPerProcess})

@@ -21,8 +21,10 @@ type Run struct {
 	// Recording selects the files, if nodes have recorded them. It is nil for traces.
 	Recording *Selection
 	// Dir is set if Files are all that one directory has.
-	Dir   string
-	Nodes []int32 // of a recording
+	Dir string
+	// Nodes and Clusters are the ids in a recording.
+	Nodes    []int32
+	Clusters []string
 
 	position int // of its first file in the listing
 }
@@ -177,7 +179,7 @@ func (s *source) described() bool {
 // runOf selects whole directories where it can, because running nodes rename their files.
 func (f *Found) runOf(g *group, runsAt map[string]int) Run {
 	selected := &Selection{names: map[string]string{}, omitted: g.notes}
-	run := Run{Recording: selected, Nodes: slices.Sorted(maps.Keys(g.nodes)), position: len(f.sources)}
+	run := Run{Recording: selected, Nodes: slices.Sorted(maps.Keys(g.nodes)), Clusters: g.clusterIDs(), position: len(f.sources)}
 	var names []string
 	slices.SortFunc(g.sources, func(a, b *source) int { return cmp.Compare(a.Name, b.Name) })
 	for _, s := range g.sources {

@@ -12,8 +12,8 @@ import (
 //
 // A directory with one unbroken sequence of files for each node stays together. Beyond that, files are joined if they
 // continue or repeat each other, or have exchanged a message. The nearest in the tree are joined first, and none that
-// contradict each other. What remains is joined if it adds other nodes of the same cluster at the same time, or new
-// disks of some nodes.
+// contradict each other. What remains is joined if it adds other nodes of the same cluster at the same time, new
+// disks of some nodes, or a node that the other files name but lack.
 
 // group is some files of one run.
 type group struct {
@@ -96,6 +96,16 @@ func (g *group) mayShareCluster(o *group) bool {
 	return len(g.clusters) == 0 || len(o.clusters) == 0 || intersect(g.clusters, o.clusters)
 }
 
+// clusterIDs returns the cluster ids of a group, sorted. A node may learn its id after its start, which only the facts
+// show. Those have been read if any other group may have the same id.
+func (g *group) clusterIDs() []string {
+	ids := maps.Clone(g.clusters)
+	if g.facts != nil {
+		maps.Copy(ids, g.facts.clusters)
+	}
+	return slices.Sorted(maps.Keys(ids))
+}
+
 // contradicts reports whether two groups cannot be one run.
 func (g *group) contradicts(o *group) bool {
 	if !g.mayShareCluster(o) {
@@ -166,11 +176,11 @@ func (p pair) nearness() (n int) {
 	return n
 }
 
-// joinAll joins the pairs that pass a test and do not contradict each other, the nearest first.
+// joinAll joins the pairs that still pass a test after the joins before them, the nearest first.
 func joinAll(pairs []pair, test func(a, b *group) bool) {
 	slices.SortStableFunc(pairs, func(a, b pair) int { return cmp.Compare(b.nearness(), a.nearness()) })
 	for _, p := range pairs {
-		if a, b := p[0].root(), p[1].root(); a != b && test(a, b) && !a.contradicts(b) {
+		if a, b := p[0].root(), p[1].root(); a != b && a.mayShareCluster(b) && test(a, b) {
 			a.join(b)
 		}
 	}
@@ -240,6 +250,31 @@ func replacesDisks(a, b *group) bool {
 	return same > 0 || keptInA && keptInB || together && (keptInA || keptInB)
 }
 
+// completes reports whether one group has a node that the other lacks. They may contradict each other: a node that has
+// lost its disk, or returned to a copy of it, may have lost its recording too. Only the other nodes' files then show what it knew.
+func completes(a, b *group) bool {
+	if !a.lacksNodeOf(b) && !b.lacksNodeOf(a) {
+		return false
+	}
+	if !intersect(a.nodes, b.nodes) {
+		return true
+	}
+	// A node is in both. Unless its two recordings lie side by side, they are more likely to be of two tests.
+	isCopy := a.known().rewrites(b.known()) || a.conflict(b) != nil
+	return intersect(a.homes, b.homes) && intersect(a.facts.clusters, b.facts.clusters) && !isCopy
+}
+
+// lacksNodeOf reports whether o has the recording of a voter of g, and g has none.
+func (g *group) lacksNodeOf(o *group) bool {
+	voters := g.known().voters
+	for node := range o.nodes {
+		if voters[node] && !g.nodes[node] {
+			return true
+		}
+	}
+	return false
+}
+
 // keepsDisk reports whether g has a disk that may have existed while o ran.
 func (g *group) keepsDisk(o *group, replaced map[int32]bool) bool {
 	for node := range g.nodes {
@@ -266,13 +301,10 @@ func groupRuns(sources []*source) []*group {
 		}
 	}
 	links := pairsOf(groups, linked)
-	joinAll(links, func(_, _ *group) bool { return true })
-	joinAll(pairsOf(groups, complement), complement)
-	for _, p := range pairsOf(groups, replacesDisks) {
-		if a, b := p[0].root(), p[1].root(); a != b && a.mayShareCluster(b) && replacesDisks(a, b) {
-			a.join(b)
-		}
-	}
+	joinAll(links, func(a, b *group) bool { return !a.contradicts(b) })
+	joinAll(pairsOf(groups, complement), func(a, b *group) bool { return complement(a, b) && !a.contradicts(b) })
+	joinAll(pairsOf(groups, replacesDisks), replacesDisks)
+	joinAll(pairsOf(groups, completes), completes)
 	for _, p := range links {
 		p[0].root().noteVariant(p[1].root())
 		p[1].root().noteVariant(p[0].root())
@@ -287,7 +319,7 @@ func groupRuns(sources []*source) []*group {
 	return slices.DeleteFunc(groups, func(g *group) bool { return g.joined != nil })
 }
 
-// undecidable reports whether two groups may be one run on hosts with different clocks, and have something to compare.
+// undecidable reports whether two groups with different voters may be one cluster, and have something to compare.
 func undecidable(a, b *group) bool {
 	return !intersect(a.nodes, b.nodes) && a.known().log.overlaps(b.known().log) && !a.contradicts(b)
 }
