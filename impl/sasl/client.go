@@ -84,7 +84,7 @@ func (l Login) Authenticate(offered bool, ask func(kmsg.Request) (kmsg.Response,
 	for done := false; err == nil && !done; {
 		r, err = ask(&kmsg.SASLAuthenticateRequest{SASLAuthBytes: token})
 		if errors.Is(err, io.EOF) && l.Mechanism != Plain { // see Server.Provisional
-			return failed("the node cannot verify %s: it may not have started or loaded its users; see its log", l)
+			return fmt.Errorf("the node closed the connection (%w), as when it cannot verify %s: it may not have started or loaded its users; see its log", err, l)
 		}
 		if err != nil {
 			return err

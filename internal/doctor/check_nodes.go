@@ -26,7 +26,7 @@ func (c *checker) nodesUp() {
 		missed, since := c.missed(n)
 		onlyProbeMisses := len(missed) > 0 && since.IsZero()
 		switch {
-		case n.answers || n.fetches && !n.fenced:
+		case n.answers || n.fetches && !n.fenced, n.standsBy():
 		case c.isStuck(n) && c.sessionsCurrent(): // it runs, since it keeps its session
 		case c.repairsBeforeStart(n):
 			c.fails(fmt.Sprintf("node %d repairs its files before it starts", n.id), n.id)
@@ -63,6 +63,10 @@ func (c *checker) nodesUp() {
 		c.checkKills(n)
 	}
 	switch {
+	case c.endedQuorum(stopped):
+		for _, id := range stopped {
+			c.isDown(c.node(id), "was shut down, and has not started again", c.node(id).log.Last)
+		}
 	case len(stopped) > 0:
 		c.unknown("the log of "+diagnosis.Nodes(stopped...)+" ends with a shutdown on request", "the logs since the next start"+orControllers, stopped...)
 	case len(unseen) > 0:
@@ -75,6 +79,25 @@ func (c *checker) nodesUp() {
 		c.checkSoleNode(members[0])
 	}
 	c.holds("%s", c.signsOfLife(members))
+}
+
+// endedQuorum reports whether the shutdowns of some nodes explain a lasting lack of a leader. They do not if that began
+// earlier, as when an operator stops a broken cluster to collect its logs.
+func (c *checker) endedQuorum(stopped []int32) bool {
+	if len(stopped) == 0 || !c.leaderless || len(c.logs.Leaderless) == 0 {
+		return false
+	}
+	outage := last(c.logs.Leaderless, 1)[0]
+	var absent []int32
+	for _, id := range c.voters {
+		log := c.node(id).log
+		if mayBeCause := slices.Contains(stopped, id) || c.down[id]; mayBeCause && log != nil && log.Last.At.Sub(outage.From) < patience {
+			absent = append(absent, id)
+		}
+	}
+	_, lost := diagnosis.MajorityLost(c.voters, absent)
+	isReported := slices.ContainsFunc(c.logs.Findings, func(f diagnosis.Finding) bool { return f.Cause == diagnosis.LostMajority })
+	return lost && (outage.Long() >= patience || isReported)
 }
 
 // signsOfLife says what shows that each node runs.

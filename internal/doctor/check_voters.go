@@ -24,6 +24,10 @@ func (c *checker) votersFollow() {
 	var unseen, unsettled []int32
 	for _, id := range c.voters {
 		switch n := c.node(id); {
+		case n.standsBy() && c.failing[id]:
+			c.fails(fmt.Sprintf("voter %d has not joined the quorum", id), id)
+		case n.standsBy():
+			c.unknown(fmt.Sprintf("the replica of voter %d does not run at the moment", id), later, id)
 		case n.fetches:
 		case n.replaced:
 			c.failsBecause(diagnosis.DirectoryID, one(id), diagnosis.Nodes(id)+" "+diagnosis.DirectoryID.Problem(), n.behind)
@@ -32,7 +36,12 @@ func (c *checker) votersFollow() {
 		case c.opening(n), c.restarting[id] && n.behind.File != "":
 			unsettled = append(unsettled, id)
 		case n.behind.File != "":
-			c.failsBecause(diagnosis.Unreachable, one(id), fmt.Sprintf("voter %d does not fetch from the leader, node %d", id, c.leader), n.behind, n.controllerSilent)
+			summary := fmt.Sprintf("voter %d does not fetch from the leader, node %d", id, c.leader)
+			f := c.failsBecause(diagnosis.Unreachable, one(id), summary, n.behind, n.controllerSilent, n.closesLogin)
+			if n.closesLogin.File != "" {
+				f.Advice = "Its address accepts a connection, and closes it during the login. A kraftd does so with SCRAM while it waits " +
+					"for its cluster id, a repair or disk space: read its log or /readyz, or ask it with PLAIN. A proxy does so for a stopped node."
+			}
 		case n.log == nil || n.log.Role == "":
 			unseen = append(unseen, id)
 		case c.adrift(n.log):

@@ -140,7 +140,7 @@ func (c *checker) add(cause diagnosis.Cause, nodes []int32, summary string, all 
 // the result. No other check changes it.
 func (c *checker) admit(f diagnosis.Finding) *diagnosis.Finding {
 	switch {
-	case c.restates(f):
+	case c.restates(f), c.explainedByStandby(f):
 	case c.pasted && isSymptom(f.Cause):
 		c.unproven = append(c.unproven, f.Evidence...)
 	default:

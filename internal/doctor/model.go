@@ -110,6 +110,10 @@ type node struct {
 	// lag counts the committed records that it lacks. lagging shows that it fetches, but has not caught up for long.
 	lag     int64
 	lagging evidence
+	// standby is a running kraftd's own account of why it has no replica. Its text is that of the node.
+	standby evidence
+	// closesLogin shows that it has closed the probe's connection during a login, without refusing that.
+	closesLogin evidence
 	// replaced is set if the node fetches with a directory id that differs from the voter's.
 	replaced bool
 }
@@ -176,6 +180,11 @@ func (c *cluster) votes(n *node) bool { return slices.Contains(c.voters, n.id) }
 func (c *cluster) serves(n *node) bool {
 	idle := n.fenced && c.partitions != nil && c.partitions.hidden == "" && c.partitions.total > 0 && c.partitions.replicas[n.id] == 0 && (n.log == nil || n.log.Stopped)
 	return n.broker && !n.unregistered && !idle
+}
+
+// hasLeft reports whether a broker was once registered, and no log shows that it runs or has failed.
+func (n *node) hasLeft() bool {
+	return n.registration.File != "" && (n.log == nil || n.log.Stopped && !n.log.Failed)
 }
 
 // retired reports whether a node was shut down and has no part in the cluster.

@@ -8,6 +8,7 @@ import (
 	"net"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -50,6 +51,10 @@ type Response struct {
 	// handshake is the error before the first request, if any. certificate is the one that the node presented, or nil.
 	handshake   error
 	certificate *x509.Certificate
+	// closesLogin is set if the node closed the connection during a login.
+	closesLogin bool
+	// standby is kraftd's reason for having no replica, if that has no cause.
+	standby string
 	// dropped is set if the host accepted a connection without TLS or SASL, but did not serve the request.
 	dropped bool
 	// quorum is the DescribeQuorum response of a leader, which a broker forwards. It is nil for other nodes.
@@ -70,6 +75,9 @@ const (
 	maxNodes       = 1000
 	maxConnections = 64
 )
+
+// standbyPrefix begins the message of a kraftd whose replica does not run, as in "it is stopping".
+const standbyPrefix = "it "
 
 // describeQuorum sends DescribeQuorum.
 func describeQuorum(s *session, r *Response) error {
@@ -104,7 +112,10 @@ func describeQuorum(s *session, r *Response) error {
 		if r.cause == diagnosis.Transient {
 			r.cause = ""
 		}
-		if r.cause != "" {
+		if r.cause == "" && strings.HasPrefix(*q.ErrorMessage, standbyPrefix) {
+			r.standby = *q.ErrorMessage
+		}
+		if r.cause != "" || r.standby != "" {
 			r.Text += ": " + *q.ErrorMessage
 		}
 	}

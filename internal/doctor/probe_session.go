@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"io"
 	"net"
 	"os"
 	"syscall"
@@ -49,6 +50,7 @@ func (p *Probe) query(ctx context.Context, address string, ask func(*session, *R
 	op, _ := errors.AsType[*net.OpError](err)
 	connected := op == nil || op.Op != "dial"
 	r.dropped = connected && dialer.TLS == nil && dialer.Login == sasl.Login{}
+	r.closesLogin = r.handshake != nil && dialer.Login != sasl.Login{} && errors.Is(err, io.EOF)
 	r.hangs = connected && timedOut(err)
 	r.silent = r.hangs || errors.Is(err, syscall.ECONNREFUSED)
 	r.Text = "no answer: " + err.Error()

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/quorate/quorate/impl/configdef"
 	"github.com/quorate/quorate/impl/fs"
@@ -176,8 +177,11 @@ func (c *cluster) copyAt(path string) metadatalog.Copy {
 
 // addImage fills the model from the metadata.
 func (c *cluster) addImage(m *image.Image, source string) {
-	leader := c.nodes[c.leader]
-	logged := leader != nil && leader.log != nil && leader.log.Controller // a copy may be older than the leader's log
+	for id, n := range c.nodes {
+		if m.Brokers[id] == nil && n.hasLeft() && !c.loggedLater(n) {
+			n.unregistered = true
+		}
+	}
 	for id, b := range m.Brokers {
 		n := c.node(id)
 		n.advertised, n.advertisedBy = nil, evidence{File: source}
@@ -191,7 +195,7 @@ func (c *cluster) addImage(m *image.Image, source string) {
 			}
 		}
 		n.broker = true
-		if !logged || n.registration.File == "" {
+		if !c.loggedLater(n) {
 			n.fenced, n.unregistered = b.Fenced, false
 			n.registration = evidence{File: source, Text: registrationText(n)}
 		}
@@ -218,6 +222,21 @@ func (c *cluster) addImage(m *image.Image, source string) {
 			}
 		}
 	}
+}
+
+// loggedLater reports whether the leader's log may know a later state of a broker than the copies of the metadata log.
+// Only kraftd's times can be compared with those of records, as they have a zone.
+func (c *cluster) loggedLater(n *node) bool {
+	leader := c.nodes[c.leader]
+	if leader == nil || leader.log == nil || !leader.log.Controller || n.registration.File == "" {
+		return false
+	}
+	logged := n.registration.At
+	if n.removal.At.After(logged) {
+		logged = n.removal.At
+	}
+	inCopies := leader.log.Kraftd && !logged.IsZero() && time.UnixMilli(c.copies.Ended).After(logged)
+	return !inCopies
 }
 
 // addLimits replaces the logged limits on the size of messages by those in the metadata.

@@ -148,8 +148,9 @@ func (c *cluster) addBrokers(source *Response) {
 	for _, n := range c.nodes {
 		if n.broker {
 			n.fenced = v.unfenced[n.id] == ""
+			unlisted := v.listsFenced && n.fenced && v.fenced[n.id] == ""
+			n.unregistered = n.unregistered || unlisted && (c.hasReplicas(n.id) || n.hasLeft())
 			n.registration = evidence{File: source.Address, Text: registrationText(n)}
-			n.unregistered = n.unregistered || v.listsFenced && n.fenced && v.fenced[n.id] == "" && c.hasReplicas(n.id)
 		}
 	}
 }
@@ -209,6 +210,15 @@ func (c *cluster) addListener(r *Response) {
 		case stranger != "": // the response says nothing about this node
 		case r.broker == nil && slices.Contains(n.controllerAt, r.Address):
 			n.answers = n.answers || r.answered
+			if r.answered || r.silent { // either outdates the log
+				n.standby = evidence{}
+			}
+			if r.standby != "" {
+				n.standby = evidence{File: r.Address, Text: r.standby}
+			}
+			if r.closesLogin {
+				n.closesLogin = r.evidence()
+			}
 			if r.silent {
 				n.controllerSilent, n.hangs = r.evidence(), r.hangs
 			}

@@ -40,7 +40,7 @@ func (r *Report) readLogs(b *bundle.Bundle) {
 			}
 		}
 		n := c.node(id)
-		n.log, n.broker = s, s.Broker
+		n.log, n.broker, n.standby = s, s.Broker, s.Waits
 		n.addAddresses(func(key string) string { return strings.Trim(s.Settings[key], "[]") })
 		if s.Leader == c.leader {
 			c.epoch = max(c.epoch, s.Epoch)

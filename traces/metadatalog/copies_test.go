@@ -123,6 +123,7 @@ func TestDepartedController(t *testing.T) {
 	}
 	_, text := textOf(t, node(t, t.TempDir(), 1, three().op(register(1, 30), register(5, 21), register(6, 30)).bytes))
 	assert.Contains(t, text, "controller 5 is not a voter and holds metadata.version at 21")
+	assert.Contains(t, text, "kraftd recover -drop-controller 5", "Kafka's voters have no other remedy")
 	assert.Equal(t, 1, strings.Count(text, "blocks an upgrade"))
 }
 

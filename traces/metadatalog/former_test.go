@@ -20,12 +20,14 @@ func TestFormerControllerThatIsABroker(t *testing.T) {
 		voter                           []records.ControllerFeature
 		brokerFirst, inSnapshot, fenced bool
 		blocks, needsNewerKraftd        bool
+		awaitsBroker                    bool
 	}{
 		"migrated":                          {voter: kraftd(2)},
 		"migrated, in a snapshot":           {voter: kraftd(2), inSnapshot: true, brokerFirst: true},
 		"a controller again":                {voter: kraftd(2), brokerFirst: true, blocks: true},
 		"a controller again, in a snapshot": {voter: kraftd(2), inSnapshot: true, blocks: true},
-		"fenced":                            {voter: kraftd(2), fenced: true, blocks: true},
+		"fenced":                            {voter: kraftd(2), fenced: true, blocks: true, awaitsBroker: true},
+		"fenced, and 0.8 votes":             {voter: kraftd(1), fenced: true, blocks: true, needsNewerKraftd: true},
 		"0.8 votes":                         {voter: kraftd(1), blocks: true, needsNewerKraftd: true},
 		"Kafka votes":                       {voter: upTo(33), blocks: true},
 	} {
@@ -45,5 +47,7 @@ func TestFormerControllerThatIsABroker(t *testing.T) {
 		j.listRegistrations([]Voter{{ID: 1}})
 		assert.Equal(t, c.blocks, j.report.Registrations[1].BlocksUpgrade, name)
 		assert.Equal(t, c.needsNewerKraftd, j.report.Registrations[1].NeedsNewerKraftd, name)
+		assert.Equal(t, c.awaitsBroker, j.report.Registrations[1].AwaitsBroker, name)
+		assert.False(t, j.report.Registrations[1].NeedsRecovery, name)
 	}
 }

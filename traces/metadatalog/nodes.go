@@ -26,10 +26,17 @@ type Registration struct {
 	// Offset is the offset of the registration, or the end offset of the snapshot that contains it.
 	Offset int64 `json:"offset"`
 	// BlocksUpgrade reports whether the node is fenced or not a voter, and supports a lower metadata.version than
-	// all voters and unfenced brokers. A controller that has become a broker does not, if all voters run kraftd 0.9 or later.
+	// all voters and unfenced brokers. A controller that has become a broker does not while that broker is unfenced, if
+	// all voters run kraftd 0.9 or later.
 	BlocksUpgrade bool `json:"blocksUpgrade,omitempty"`
 	// NeedsNewerKraftd reports whether the node blocks an upgrade only because a voter runs kraftd 0.8 or earlier.
 	NeedsNewerKraftd bool `json:"needsNewerKraftd,omitempty"`
+	// AwaitsBroker reports whether a controller blocks an upgrade only until the broker that it has become is unfenced.
+	AwaitsBroker bool `json:"awaitsBroker,omitempty"`
+	// NeedsRecovery reports whether only kraftd recover can remove a blocking registration, if its node never returns.
+	NeedsRecovery bool `json:"needsRecovery,omitempty"`
+	// Remedy says how to end the block.
+	Remedy string `json:"remedy,omitempty"`
 }
 
 // controllerNode is a registered controller.
@@ -47,6 +54,8 @@ const (
 	kraftdFeature = "quorate.cluster.id"
 	// skipsFormerControllers is the first revision of kraftd that disregards a controller which has become a broker.
 	skipsFormerControllers = 2
+	// unregistersControllers is metadata.version 4.4-IV2, the first with a record that removes a controller.
+	unregistersControllers = 33
 )
 
 func (j *validator) registerController(r *records.RegisterControllerRecord) {
@@ -64,10 +73,41 @@ func (j *validator) registerController(r *records.RegisterControllerRecord) {
 	j.controllers[c.ID] = c
 }
 
-// runsAsBroker reports whether a controller has since registered as a broker, which is unfenced.
-func (j *validator) runsAsBroker(id int32) bool {
-	b := j.brokers[id]
-	return j.controllers[id].replaced && b.registered && !b.fenced
+// becameBroker reports whether a controller has since registered as a broker, and still is one.
+func (j *validator) becameBroker(id int32) bool {
+	return j.controllers[id].replaced && j.brokers[id].registered
+}
+
+// block marks an old registration as blocking, unless the active controller disregards it, and finds the least disruptive
+// remedy. revision is that of the voters. The rule is that of Controller.unsupported in impl/controller.
+func (j *validator) block(r *Registration, revision int16) {
+	const upgrade = "If that node still exists, start it with the new release. If it is gone for good, "
+	isFormer := r.Role == "controller" && j.becameBroker(r.ID)
+	skipsFormer := revision >= skipsFormerControllers
+	switch {
+	case r.Role == "broker":
+		r.Remedy = upgrade + "unregister it"
+	case isFormer && skipsFormer && !j.brokers[r.ID].fenced:
+		return
+	case isFormer && skipsFormer:
+		r.AwaitsBroker = true
+		r.Remedy = fmt.Sprintf("Start broker %d with the new release, and wait until it is unfenced", r.ID)
+	case isFormer && revision > 0:
+		r.NeedsNewerKraftd = true
+		r.Remedy = "Upgrade the voters to kraftd 0.9 or later, one at a time. It disregards a former controller that runs as a broker"
+	case j.features[metadataVersion] >= unregistersControllers && isFormer:
+		r.Remedy = "Unregister the controller, which leaves the broker registered"
+	case j.features[metadataVersion] >= unregistersControllers:
+		r.Remedy = upgrade + "unregister the controller"
+	case skipsFormer:
+		r.Remedy = upgrade + "run an empty broker of the new release with its id during the upgrade (docs/brokers.md, \"Upgrade Kafka\")"
+	case isFormer:
+		r.Remedy = "Start that node once as a controller of the new release, which renews its registration and needs no vote"
+	default:
+		r.NeedsRecovery = true
+		r.Remedy = upgrade + fmt.Sprintf("`kraftd recover -drop-controller %d` prints a plan to remove it", r.ID)
+	}
+	r.BlocksUpgrade = true
 }
 
 // oldestRevision returns the lowest revision of kraftd among the voters, or 0 if one of them may be Kafka.
@@ -126,12 +166,9 @@ func (j *validator) listRegistrations(voters []Voter) {
 	reachable = min(reachable, cmp.Or(newestBroker, reachable))
 	revision := j.oldestRevision(voters)
 	for i, r := range all {
-		isFormer := r.Role == "controller" && j.runsAsBroker(r.ID)
-		if isFormer && revision >= skipsFormerControllers {
-			continue
+		if absent(r) && r.Max > 0 && r.Max < reachable && j.features[metadataVersion] < reachable {
+			j.block(&all[i], revision)
 		}
-		all[i].BlocksUpgrade = absent(r) && r.Max > 0 && r.Max < reachable && j.features[metadataVersion] < reachable
-		all[i].NeedsNewerKraftd = all[i].BlocksUpgrade && isFormer && revision > 0
 	}
 	slices.SortFunc(all, func(a, b Registration) int { return cmp.Or(cmp.Compare(b.Role, a.Role), cmp.Compare(a.ID, b.ID)) })
 	j.report.Registrations = all

@@ -173,11 +173,12 @@ func (p *printer) warnings(r *Report) {
 		p.line("WARNING: %s. Stop that process, then elect leaders (kafka-leader-election.sh)", f.Text())
 	}
 	for _, n := range r.Registrations {
-		if n.NeedsNewerKraftd {
-			p.line("WARNING: controller %d is now a broker, and holds metadata.version at %d or below. "+
-				"Upgrade all voters to kraftd 0.9 or later, which disregards it", n.ID, n.Max)
-		} else if n.BlocksUpgrade {
-			p.line("WARNING: %s %d is %s and holds metadata.version at %d or below. If it is gone for good, `kraftd recover -drop-%[1]s %[2]d` removes it", n.Role, n.ID, n.State, n.Max)
+		state := n.State
+		if n.NeedsNewerKraftd || n.AwaitsBroker {
+			state = "now a broker,"
+		}
+		if n.BlocksUpgrade {
+			p.line("WARNING: %s %d is %s and holds metadata.version at %d or below. %s", n.Role, n.ID, state, n.Max, n.Remedy)
 		}
 	}
 	lost := 0

@@ -205,7 +205,7 @@ var clusterCauses = []entry{
 	{InternalTopic, "cannot create an internal topic", "Start as many brokers as the topic's replication factor, or lower offsets.topic.replication.factor, " +
 		"transaction.state.log.replication.factor or share.coordinator.state.topic.replication.factor on all brokers.", "grep replication.factor CONFIG", nil},
 	{DepartedNode, "cannot raise metadata.version because of a registered node",
-		"Upgrade that node. If it is permanently gone, unregister it; for a controller below metadata.version 4.4-IV2, `kraftd recover -drop-controller ID` prints a plan.",
+		"If that node still exists, start it with the new release. If it is gone for good, unregister it; for a controller below metadata.version 4.4-IV2, this command names the remedy.",
 		compare, nil},
 	{StatedError, "reports an error", "No rule knows this error: act on the quoted message. The complete logs of all nodes would show whether it is the root cause.", timeline, nil},
 	{BrokerFenced, "is fenced", "Check that the broker runs and reaches the active controller, and that broker.heartbeat.interval.ms is well below the controllers' broker.session.timeout.ms.",

@@ -30,7 +30,7 @@ var harmless = regexp.MustCompile(`^(` + strings.Join([]string{
 	`quorate (metadata check|kafka-log)( [A-Z-]+)?`,
 	`kraftd quorum describe -status -bootstrap-controller HOST:PORT`,
 	`kraftd recover( -(config|from|voters|drop-controller) [A-Z-]+)*`,
-	`kraftd recover -drop-%\[1\]s %\[2\]d`,
+	`kraftd recover -drop-controller %d`,
 }, "|") + `)$`)
 
 func isHarmless(command string) bool {

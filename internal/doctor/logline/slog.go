@@ -71,6 +71,8 @@ var (
 	requestAttributes = []string{"from", "request"}
 	// clientAttributes are those of other lines that a client has chosen.
 	clientAttributes = []string{"subjects", "principal", "client", "itsCluster", "topic", "keys"}
+	// oneID matches subjects that are only a node's id.
+	oneID = regexp.MustCompile(`^\[(\d{1,10})\]$`)
 	// blockedUpgrade matches a whole reason, so that a client cannot imitate it with the name of a feature.
 	blockedUpgrade = regexp.MustCompile(failedUpdate +
 		`(Invalid update version \d{1,5} for feature metadata\.version\. (?:Broker|Controller) (\d{1,10}) supports levels \d{1,5} to \d{1,5}\.` +
@@ -105,6 +107,11 @@ func fromKraftd(object map[string]any) (l Entry, ok bool) {
 		case key == "log", key == "message": // a collector's copy of the whole line
 		default:
 			l.Attributes[key] = HideSecrets(text)
+		}
+	}
+	if l.Attributes["request"] == "UnregisterBroker" && object["error"] == nil {
+		if m := oneID.FindStringSubmatch(fmt.Sprint(object["subjects"])); m != nil {
+			l.Attributes["broker"] = m[1]
 		}
 	}
 	if l.Attributes["request"] == "UpdateFeatures" {

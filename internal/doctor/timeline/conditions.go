@@ -138,6 +138,8 @@ var conditionLines = []struct {
 	{"fenced a broker ", kraftdBroker, Fenced, true},
 	{"registered a broker ", kraftdBroker, Fenced, true},
 	{"unfenced a broker ", kraftdBroker, Fenced, false},
+	{"handled an administrative request ", like(`^broker=(?P<node>\d+) .*request=UnregisterBroker`), Unregistered, true},
+	{"registered a broker ", kraftdBroker, Unregistered, false},
 
 	{"Stopping serving logs in dir ", like(`^(?P<name>.+)`), FailedDirectory, true},
 	{"[ReplicaManager broker=", like(`^(?P<node>\d+)\] Stopping serving replicas in dir (?P<name>.+?)(?: with uuid .*)?$`), FailedDirectory, true},

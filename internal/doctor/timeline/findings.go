@@ -49,6 +49,12 @@ func (t *Builder) restarted(node int32, after int64) bool {
 	return n.worked > max(after, 0) || n.started > after && lastRuns
 }
 
+// returned reports whether a broker was unfenced after the given time. It may have another release since.
+func (t *Builder) returned(broker int32, after int64) bool {
+	c := t.conditions[conditionKey{kind: Fenced, node: broker}]
+	return c != nil && !c.set && c.first.When > after
+}
+
 // holds reports whether a symptom still holds at the end of the logs. exited is set if the process failed after the
 // symptom.
 func (t *Builder) holds(f *fact, exited bool) bool {
@@ -71,7 +77,7 @@ func (t *Builder) holds(f *fact, exited bool) bool {
 		return max(n.caughtUp, n.led) < max(f.last, 1) && n.end-f.last < fresh && (t.to > 0 || !n.ran)
 	case f.peer >= 0 && n.connected[f.peer] >= max(f.last, 1) && (f.kind == Unreachable || f.open && f.kind == Refused), f.kind == Refused && f.peer < 0 && n.registered > f.last:
 		return false
-	case f.cause == diagnosis.DepartedNode && t.unblocked > f.last:
+	case f.cause == diagnosis.DepartedNode && (t.unblocked > f.last || t.returned(f.peer, f.last)):
 		return false
 	case f.cause == diagnosis.DuplicateBroker && f.kind == Reported && t.registered > f.last:
 		return false
@@ -333,6 +339,9 @@ func refusedUpgrade(f *Finding, s *Symptom) {
 		f.Blame(s.Peer).Summary = fmt.Sprintf("%s to kraftd's own level, which node %d does not support", prefix, s.Peer)
 		f.Advice = "If you asked for Kafka's level 35 (4.5-IV1), kraftd is too old for it: upgrade kraftd first. " +
 			"Its own level needs a current kraftd on every registered node."
+	case strings.Contains(s.Text, "If it is now only a broker"):
+		f.Blame(s.Peer).Summary = fmt.Sprintf("%s while broker %d, a former controller, is fenced", prefix, s.Peer)
+		f.Advice = fmt.Sprintf("Start broker %d with the new release, wait until it is unfenced, and repeat the request.", s.Peer)
 	default:
 		f.Blame(s.Peer).Summary = fmt.Sprintf("%s because node %d is registered with an older release", prefix, s.Peer)
 	}

@@ -30,11 +30,20 @@ func (t *Builder) kraftdLine(n *nodeLog, l *logline.Entry) {
 		t.begin(n, l)
 		n.ready, n.state.ready, n.listens = max(n.ready, l.When), l.Line, []string{l.Attributes["listen"]}
 		t.setVoters(n, l, voterIDs(l.Attributes["voters"])) // of a static quorum
-		n.state.expiring = time.Time{}
+		n.state.expiring, n.state.waits = time.Time{}, logline.Entry{}
 		if !n.startsWithFloor {
 			n.floorAt = 0
 		}
 		n.startsWithFloor = false
+	case strings.HasPrefix(l.Text, "is waiting for its cluster id: "), strings.HasPrefix(l.Text, "the directory is empty: waiting for "):
+		t.begin(n, l) // it logs its start only after the wait
+		n.state.waits = l.Place()
+		n.state.waits.Text = logline.Shorten(l.Text)
+		if has("remedy") {
+			n.state.waits.Text += "; " + logline.Shorten(l.Attributes["remedy"])
+		}
+	case l.Text == "learned the cluster id":
+		n.state.waits = logline.Entry{}
 	case l.Text == "a certificate expires soon":
 		n.state.expiring, _ = time.Parse(time.RFC3339, l.Attributes["until"])
 	case l.Text == "the certificates were renewed":

@@ -38,6 +38,8 @@ type NodeState struct {
 	// Emptied is the line on which a process began in epoch 0, although an earlier one had known a leader. It is cleared
 	// when the node knows a leader again.
 	Emptied diagnosis.Evidence
+	// Waits is the last line on which a kraftd without a cluster id has said what it waits for, unless it has started since.
+	Waits diagnosis.Evidence
 	// Listens are the addresses on which the latest process listens.
 	Listens []string
 	// Settings are those that the latest process listed on the line Listed. Worked are those of the last earlier
@@ -58,6 +60,7 @@ type nodeState struct {
 	broker, controller, kraftd, signalled      bool
 	ready                                      int64 // the line on which the process finished starting, or 0
 	start, last, role, adrift, emptied, listed logline.Entry
+	waits                                      logline.Entry
 	// first is the node's first line, and launch the first line of a process that has not yet logged its start.
 	first, launch    logline.Entry
 	settings, worked map[string]string
@@ -118,7 +121,7 @@ func (n *nodeLog) restart(l *logline.Entry) {
 	if n.ran {
 		s.previous = n.last.When
 	}
-	s.signalled, s.launch = false, logline.Entry{}
+	s.signalled, s.launch, s.waits = false, logline.Entry{}, logline.Entry{}
 	s.start, s.ready, s.adrift, s.settings, s.early = l.Place(), 0, logline.Entry{}, s.early, nil
 }
 
@@ -149,6 +152,9 @@ func (t *Builder) states(views map[int32]view) map[int32]*NodeState {
 		if state := all[id]; s.launch.File != "" {
 			state.Start, state.Ready, state.ReadyLine, state.Stopped, state.Role = evidenceOf(&s.launch, who+" starts"), false, 0, false, ""
 			state.Listens, state.Previous = nil, logline.Moment(n.last.When)
+		}
+		if !n.stopped && !n.failed {
+			all[id].Waits = evidenceOf(&s.waits, s.waits.Text)
 		}
 		all[id].Span = time.Duration(s.last.When - s.first.When)
 		if n.began && !n.ran && s.role.File != "" { // the role is that of an earlier process

@@ -1,0 +1,154 @@
+package doctor
+
+import (
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	quorum "github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/impl/node/loopback"
+	"github.com/quorate/quorate/impl/sasl"
+)
+
+// kraftdQuorum returns the logs of three kraftd, of which node 1 leads.
+func kraftdQuorum() disks {
+	logs := disks{}
+	for id := 1; id <= 3; id++ {
+		role := "Follower"
+		if id == 1 {
+			role = "Leader"
+		}
+		logs.logs(id, 1, fmt.Sprintf(`level=INFO msg=started incarnation=1 listen=a:%d voters=1@a:1,2@a:2,3@a:3`, id))
+		logs.logs(id, 2, `level=INFO msg="is `+role+`" epoch=1 leader=1`)
+	}
+	return logs
+}
+
+func (d disks) logs(node, second int, text string) {
+	d[fmt.Sprint(node, ".log")] += kraftdLine(node, second, text)
+}
+
+const stopsOnRequest = `level=INFO msg=stops signal=terminated`
+
+func TestWaitingNodeIsNotDown(t *testing.T) {
+	for why, want := range map[string]string{
+		"is waiting for its cluster id: the log of a:1 has no cluster id: format this node with -cluster-id": "not-formatted [2]",
+		"the directory is empty: waiting for a leader":                                                       "stated-error [2]",
+	} {
+		d := kraftdQuorum()
+		d.logs(2, 10, stopsOnRequest)
+		d.logs(2, 11, `level=INFO msg="`+why+`"`)
+		d.logs(2, 40, `level=INFO msg="`+why+`"`)
+		r := examine(t, d)
+		expect(t, r, want, "voters-follow")
+		assert.Contains(t, r.Summary, why)
+
+		d.logs(2, 41, `level=INFO msg=started incarnation=2 listen=a:2`)
+		d.logs(2, 42, `level=INFO msg="is Follower" epoch=1 leader=1`)
+		expect(t, examine(t, d), "healthy", "")
+	}
+}
+
+func TestShutdownsExplainTheMissingLeader(t *testing.T) {
+	stopAll := func(leaderlessAt int, stops [3]int) *Report {
+		d := kraftdQuorum()
+		d.logs(1, leaderlessAt, `level=INFO msg="is Resigned" epoch=1 leader=1`)
+		for i, second := range stops {
+			if second > leaderlessAt {
+				d.logs(i+1, leaderlessAt+1, `level=INFO msg="is Prospective" epoch=2 leader=none`)
+			}
+			d.logs(i+1, second, stopsOnRequest)
+		}
+		return examine(t, d)
+	}
+	r := stopAll(23, [3]int{50, 10, 20})
+	assert.Equal(t, "there is no leader because of the shutdown of nodes 1, 2 and 3", r.Summary)
+	_, text := outcome(t, r)
+	assert.NotContains(t, text, "kraftd recover")
+
+	assert.Equal(t, "there was no leader even before the voters were shut down"+withoutReason, stopAll(10, [3]int{50, 51, 52}).Summary)
+}
+
+func TestBrokerEventsInKraftdLogs(t *testing.T) {
+	d := kraftdQuorum()
+	d.logs(1, 10, `level=INFO msg="fenced a broker at its request" broker=7 shutdown=true`)
+	d.logs(1, 11, `level=INFO msg="refused an administrative request" request=UpdateFeatures from=b:1 reason="Invalid update version 33 `+
+		`for feature metadata.version. Controller 7 supports levels 7 to 30. If it is now only a broker, start it and wait until it is unfenced."`)
+	_, text := outcome(t, examine(t, d))
+	assert.Contains(t, text, "Start broker 7")
+	assert.NotContains(t, text, "kraftd recover")
+
+	d.logs(1, 12, `level=INFO msg="unfenced a broker" broker=7`)
+	assert.Empty(t, examine(t, d).Findings)
+
+	const unregisters = `level=INFO msg="handled an administrative request" request=UnregisterBroker from=b:1 subjects=[7] count=1`
+	d.logs(1, 13, `level=INFO msg="fenced a broker at its request" broker=7 shutdown=true`)
+	d.logs(1, 14, unregisters+" error=REQUEST_TIMED_OUT")
+	expect(t, examine(t, d), "broker-fenced [7]", "")
+	d.logs(1, 15, unregisters)
+	expect(t, examine(t, d), "healthy", "")
+	d.logs(1, 16, `level=INFO msg="registered a broker" broker=7`)
+	expect(t, examine(t, d), "broker-fenced [7]", "")
+}
+
+// The leader's log lacks the line of the removal, which is limited to a rate.
+func TestMetadataOutranksAnEarlierLine(t *testing.T) {
+	for day, want := range map[string]bool{"1969-12-31": true, "2026-01-02": false} {
+		d := newDisks(newScene("1, 2, 3"))
+		d.setLog(1000, history(4), 1, 2, 3, 4, 5)
+		for name := range d {
+			if !strings.Contains(name, "/") {
+				delete(d, name)
+			}
+		}
+		logs := kraftdQuorum()
+		logs.logs(1, 10, `level=INFO msg="unfenced a broker" broker=7`)
+		for name, text := range logs {
+			d[name] = strings.ReplaceAll(text, "2026-01-02", day)
+		}
+		assert.Equal(t, want, examine(t, d).cluster.node(7).unregistered, day)
+	}
+}
+
+func TestStandbyIsQuoted(t *testing.T) {
+	t.Parallel()
+	const why = "it is waiting for its cluster id: the log of a:1 has no cluster id: format this node with -cluster-id"
+	addr := loopback.Addr(t)
+	trouble := func() quorum.Impairment { return quorum.Impairment{Text: why} }
+	standby, err := quorum.StandByFor(quorum.Config{ID: 2, Dir: t.TempDir(), Listen: addr}, quorum.Absence{Trouble: trouble})
+	require.NoError(t, err)
+	defer standby.Close()
+	p := &Probe{Timeout: time.Minute}
+	r := examine(t, kraftdQuorum())
+	r.Live = []Response{p.query(t.Context(), addr, describeQuorum)}
+	r.cluster.node(2).controllerAt = []string{addr}
+	r.cluster.addListener(&r.Live[0])
+	newChecker(r).runChecks()
+	expect(t, r, "not-formatted [2]", "")
+	assert.Contains(t, r.Findings[0].Summary, why)
+}
+
+func TestClosedConnectionIsNoRefusedLogin(t *testing.T) {
+	login := sasl.Login{Mechanism: sasl.Scram256, Username: "u", Password: "p"}
+	for closes, isRefusal := range map[bool]bool{true: false, false: true} {
+		err := login.Authenticate(true, func(q kmsg.Request) (kmsg.Response, error) {
+			switch {
+			case q.Key() == int16(kmsg.SASLHandshake):
+				return &kmsg.SASLHandshakeResponse{}, nil
+			case closes:
+				return nil, io.EOF
+			}
+			return &kmsg.SASLAuthenticateResponse{ErrorCode: kerr.SaslAuthenticationFailed.Code}, nil
+		})
+		c := newChecker(examine(t, kraftdQuorum()))
+		c.current, c.live = new(Property), []Response{{Address: "a:1"}, {Address: "a:2", handshake: err}}
+		assert.Equal(t, isRefusal, c.checkRefusal(2, &c.live[1]), "%v", err)
+	}
+}
