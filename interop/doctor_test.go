@@ -209,7 +209,7 @@ func (r *incident) broker(id int, name string, controllers []*member) *member {
 }
 
 func (r *incident) name(m *member) string {
-	if m.settings["process.roles"] == "broker" {
+	if hasOwnDirectory := m.logs != filepath.Join(r.dir, "files"); hasOwnDirectory { // see broker
 		return filepath.Base(m.logs)
 	}
 	return fmt.Sprintf("node%d", m.id)

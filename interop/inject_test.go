@@ -29,7 +29,7 @@ import (
 type injection struct {
 	Cluster string
 	Node    int
-	// Kind is "process", "link", "setting", "file" or "request", and Change describes the change.
+	// Kind is "process", "link", "setting", "file", "request" or "procedure", and Change describes the change.
 	Kind, Change string
 	// Broken is what the injector or else the client found wrong at the end, or empty.
 	Broken string
@@ -47,7 +47,10 @@ var causesOf = map[string][]string{
 		"lost-records", "failed-directory", "stray-partition", "lost-partition"},
 }
 
-var injectSeeds = flag.Int("doctor.seeds", 60, "number of seeds for TestInject, from -doctor.seed")
+var (
+	injectSeeds      = flag.Int("doctor.seeds", 60, "number of seeds for TestInject, from -doctor.seed")
+	injectProcedures = flag.Int("doctor.procedures", 4, "every Nth seed of TestInject retires a broker or migrates to kraftd; 0 for none")
+)
 
 // TestInject makes one random change to a Kafka cluster for each seed. It saves the truth, the files, and the doctor's
 // answers while the cluster still runs. It skips seeds that are already recorded.
@@ -67,13 +70,18 @@ func TestInject(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			c := newTarget(t, dir, seed, "-XX:SharedArchiveFile="+classes)
-			c.start()
-			client := newWorkload(c)
+			var client *workload
 			var truth injection
-			if c.IntN(5) < 2 {
-				truth = client.administer()
+			if every := *injectProcedures; every > 0 && seed%every == 0 {
+				client, truth = c.followProcedure(seed / every)
 			} else {
-				truth = c.inject()
+				c.start()
+				client = newWorkload(c)
+				if c.IntN(5) < 2 {
+					truth = client.administer()
+				} else {
+					truth = c.inject()
+				}
 			}
 			if !truth.InProgress {
 				client.judge(&truth)
@@ -219,7 +227,11 @@ func (c *target) savedInput() []string {
 // start starts a cluster of a random shape.
 func (c *target) start() {
 	shape := [][2]int{{3, 0}, {3, 0}, {3, 0}, {1, 0}, {1, 2}, {1, 2}, {1, 2}, {1, 3}, {3, 2}}[c.IntN(9)]
-	c.build(shape[0], shape[1], c.IntN(3) == 0)
+	c.startAs(shape[0], shape[1], c.IntN(3) == 0)
+}
+
+func (c *target) startAs(controllers, brokers int, dynamic bool) {
+	c.build(controllers, brokers, dynamic)
 	for _, m := range c.members {
 		c.launch(m)
 	}
