@@ -56,8 +56,9 @@ func (c *checker) concerns(s *timeline.Symptom) bool {
 	switch s.Cause {
 	case diagnosis.Permissions, diagnosis.Configuration, diagnosis.Authentication, diagnosis.Authorization, diagnosis.InUse, diagnosis.MinISR, diagnosis.UnknownHost:
 		if peer := c.nodes[s.Peer]; s.Cause == diagnosis.Authentication && s.Kind == timeline.Unreachable && peer != nil {
-			// The connection was closed, and no login refused. A peer that does not serve closes every connection.
-			return !peer.standsBy() && !c.down[s.Peer] && !c.restarting[s.Peer]
+			// The connection was closed, and no login refused. Another protocol causes that too, so only the peer's own word excuses it.
+			hasExited := peer.log != nil && (peer.log.Stopped || peer.log.Failed)
+			return !peer.standsBy() && !hasExited && !c.restarting[s.Peer]
 		}
 		if s.Kind == timeline.Refused || s.Kind == timeline.Unreachable || s.Fatal {
 			return true

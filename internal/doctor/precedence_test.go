@@ -3,6 +3,7 @@ package doctor
 import (
 	"fmt"
 	"io"
+	"maps"
 	"strings"
 	"testing"
 	"time"
@@ -100,9 +101,9 @@ func TestBrokerEventsInKraftdLogs(t *testing.T) {
 
 // The leader's log lacks the line of the removal, which is limited to a rate.
 func TestMetadataOutranksAnEarlierLine(t *testing.T) {
-	for day, want := range map[string]bool{"1969-12-31": true, "2026-01-02": false} {
+	for year, want := range map[int]bool{2027: true, 2025: false} {
 		d := newDisks(newScene("1, 2, 3"))
-		d.setLog(1000, history(4), 1, 2, 3, 4, 5)
+		d.setLog(time.Date(year, 1, 1, 0, 0, 0, 0, time.UTC).UnixMilli(), history(4), 1, 2, 3, 4, 5)
 		for name := range d {
 			if !strings.Contains(name, "/") {
 				delete(d, name)
@@ -110,10 +111,8 @@ func TestMetadataOutranksAnEarlierLine(t *testing.T) {
 		}
 		logs := kraftdQuorum()
 		logs.logs(1, 10, `level=INFO msg="unfenced a broker" broker=7`)
-		for name, text := range logs {
-			d[name] = strings.ReplaceAll(text, "2026-01-02", day)
-		}
-		assert.Equal(t, want, examine(t, d).cluster.node(7).unregistered, day)
+		maps.Copy(d, logs)
+		assert.Equal(t, want, examine(t, d).cluster.node(7).unregistered, year)
 	}
 }
 
@@ -150,5 +149,22 @@ func TestClosedConnectionIsNoRefusedLogin(t *testing.T) {
 		c := newChecker(examine(t, kraftdQuorum()))
 		c.current, c.live = new(Property), []Response{{Address: "a:1"}, {Address: "a:2", handshake: err}}
 		assert.Equal(t, isRefusal, c.checkRefusal(2, &c.live[1]), "%v", err)
+	}
+}
+
+// Kafka's client logs this line whenever a connection ends during its login.
+func TestConnectionClosedByAStandby(t *testing.T) {
+	for peerWaits, isBlamed := range map[bool]bool{true: false, false: true} {
+		d := kraftdQuorum()
+		if peerWaits {
+			d.logs(2, 10, stopsOnRequest)
+			d.logs(2, 11, `level=INFO msg="is waiting for its cluster id: asking a:1"`)
+		}
+		for second := 20; second < 40; second++ {
+			d["4.log"] += fmt.Sprintf("[2026-01-02 03:01:%d,000] WARN [RaftManager id=4] Connection to node 2 (a/127.0.0.1:2) "+
+				"terminated during authentication. (org.apache.kafka.clients.NetworkClient)\n", second)
+		}
+		_, text := outcome(t, examine(t, d))
+		assert.Equal(t, isBlamed, strings.Contains(text, "openssl"), text)
 	}
 }
