@@ -93,7 +93,7 @@ func (w *workload) drain(admin *kadm.Client, broker int32) (done bool) {
 // migration returns the steps of "Migrate combined nodes" in docs/brokers.md.
 func (w *workload) migration() (steps []procedureStep) {
 	old := slices.Clone(w.members)
-	added := w.static(2 * len(old))
+	added := w.static(len(old) + 3)
 	added = slices.DeleteFunc(added, func(m *member) bool { return m.id <= len(old) })
 	w.members = slices.Clone(old)
 	var addresses []string
@@ -115,17 +115,12 @@ func (w *workload) migration() (steps []procedureStep) {
 	}
 	for _, m := range old {
 		steps = append(steps, procedureStep{name: fmt.Sprint("stop and remove voter ", m.id), stops: m, take: func() {
-			if len(old) > 1 {
-				stop(w.T, m.process)
-			}
+			stop(w.T, m.process)
 			remove := []string{
 				"quorum", "remove-controller", "-bootstrap-controller", all,
 				"-controller-id", strconv.Itoa(m.id), "-controller-directory-id", m.directory(w.T),
 			}
 			eventually(w.T, "the controller is removed", func() bool { return exec.Command(kraftd, remove...).Run() == nil })
-			if len(old) == 1 { // two voters have no majority without it
-				stop(w.T, m.process)
-			}
 			w.controllers = slices.DeleteFunc(w.controllers, func(address string) bool { return address == m.addr })
 		}}, procedureStep{name: fmt.Sprintf("start node %d as a broker", m.id), take: func() {
 			m.settings["process.roles"], m.settings["controller.quorum.bootstrap.servers"] = "broker", newServers
