@@ -168,3 +168,29 @@ func TestConnectionClosedByAStandby(t *testing.T) {
 		assert.Equal(t, isBlamed, strings.Contains(text, "openssl"), text)
 	}
 }
+
+// Node 2 was a combined node, and is now only a broker. Another broker still tries the address of its controller.
+func TestRemovedVoterHasNotMoved(t *testing.T) {
+	for voter, hasMoved := range map[int]bool{2: true, 9: false} {
+		s := newScene("1, 2, 3")
+		s.listens(2, "10.0.0.2:9999")
+		for node := 1; node <= 3; node++ {
+			const key = "%[1]d=VoterNode(voterKey=ReplicaKey(id=%[1]d, directoryId=<undefined>), listeners=Endpoints(endpoints={ListenerName(C)=10.0.0.%[1]d/<unresolved>:9093}))"
+			s.at(40, node, "INFO [RaftManager id=#] Latest set of voters is VoterSet(voters={%s, %s, %s}) at offset 50",
+				fmt.Sprintf(key, 1), fmt.Sprintf(key, voter), fmt.Sprintf(key, 3))
+		}
+		s.repeat(50, 100, 1, strings.ReplaceAll(missesNode1, "node 1 (c1/10.0.0.1", "node 2 (/10.0.0.2"))
+		s.at(100, 2, "INFO [BrokerServer id=#] Still running")
+		_, text := outcome(t, examine(t, s.files()))
+		assert.Equal(t, hasMoved, strings.Contains(text, "but its address in the voter set"), text)
+	}
+}
+
+func TestDamagedTopicIDIsNoStray(t *testing.T) {
+	for id, isStray := range map[string]bool{"5TBZSvdBQOWp": false, "5TBZSvdBQOWpAAAAAAAAAA": true} {
+		d := newDisks(newScene("1, 2, 3"))
+		d["d4/"+offsetsTopic+"-0/partition.metadata"] = "version: 0\ntopic_id: " + id
+		_, text := outcome(t, examine(t, d))
+		assert.Equal(t, isStray, strings.Contains(text, "as stray"), text)
+	}
+}

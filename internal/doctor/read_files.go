@@ -110,6 +110,8 @@ func (c *cluster) readOwners(files []bundle.File) {
 	}
 }
 
+var topicIDLine = regexp.MustCompile(`(?m)^topic_id:\s*[\w-]{22}\s*$`)
+
 // strayDir matches the directory of a partition that a broker has set aside.
 var strayDir = regexp.MustCompile(`^(.+)-(\d+)\.\w+-stray$`)
 
@@ -151,6 +153,9 @@ func (c *cluster) surveyDirectories(files []bundle.File) error {
 	c.readSegments(files, s.Metadata)
 	for _, d := range s.Stray {
 		for _, name := range d.Partitions {
+			if text, err := os.ReadFile(filepath.Join(d.Dir, name, "partition.metadata")); err == nil && len(text) > 0 && !topicIDLine.Match(text) {
+				continue // its topic is unknown, and the broker's log reports the damage
+			}
 			c.node(d.Node).strays = append(c.node(d.Node).strays, located{name, evidence{File: c.names[d.Dir], Text: name + " is not assigned to this broker in " + c.names[s.Source]}})
 		}
 	}

@@ -439,7 +439,9 @@ func (d *diagnoser) connections() {
 		if s.Peer < 0 && len(d.a.Voters) > 0 {
 			continue
 		}
-		if peer := d.nodes[s.Peer]; peer != nil && !peer.stopped && !peer.failed && peer.listensElsewhere(s.address) && !d.reachedBefore(s) {
+		peer := d.nodes[s.Peer]
+		mayHaveMoved := peer != nil && !peer.stopped && !peer.failed && !d.wasRemoved(s.Peer)
+		if mayHaveMoved && peer.listensElsewhere(s.address) && !d.reachedBefore(s) {
 			moved = append(moved, s)
 		}
 		add(&down, s.Peer)
@@ -499,6 +501,13 @@ func (d *diagnoser) connections() {
 		f.Fill("HOST", host)
 		f.Fill("PORT", port)
 	}
+}
+
+// wasRemoved reports whether a node has left a dynamic voter set. If it goes on as a broker, others may still try the address of
+// its controller.
+func (d *diagnoser) wasRemoved(id int32) bool {
+	n := d.nodes[id]
+	return n.dynamic && len(n.voters) > 0 && !slices.Contains(n.voters, id) && !slices.Contains(d.a.Voters, id)
 }
 
 // listsItself reports whether a node listens on its own address in its voter set.
