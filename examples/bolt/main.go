@@ -116,7 +116,7 @@ func (s service) routes(n *replicated.Node) http.Handler {
 		if err != nil {
 			return append([]byte{failed}, err.Error()...), nil
 		}
-		encoded, _ := json.Marshal(command{Key: r.PathValue("key"), Value: value}) // a string and bytes cannot fail
+		encoded, _ := json.Marshal(command{Key: []byte(r.PathValue("key")), Value: value}) // bytes cannot fail
 		result, err := n.Apply(ctx, encoded)
 		if err == nil && result[0] == missing {
 			result = []byte{found}

@@ -95,6 +95,8 @@ func TestService(t *testing.T) {
 	}
 	require.Equal(t, "200", all[0].do("PUT", "/keys/colour", "red"))
 	require.Equal(t, "200 red", all[1].do("PUT", "/keys/colour", "green"))
+	require.Equal(t, "200", all[0].do("PUT", "/keys/caf%E9", "not UTF-8"))
+	require.Equal(t, "200 not UTF-8", all[1].do("GET", "/keys/caf%E9", ""))
 	require.Equal(t, "404 no such key", all[2].do("GET", "/keys/shape", ""))
 	require.Contains(t, all[2].do("PUT", "/keys/"+strings.Repeat("k", bbolt.MaxKeySize+1), ""), "400 a key must have")
 
@@ -139,7 +141,7 @@ func TestInterruptedBackupsEndTheirTransactions(t *testing.T) {
 }
 
 func put(key, value string) []byte {
-	encoded, _ := json.Marshal(command{Key: key, Value: []byte(value)})
+	encoded, _ := json.Marshal(command{Key: []byte(key), Value: []byte(value)})
 	return encoded
 }
 

@@ -20,7 +20,7 @@ var valuesBucket, resultsBucket, indexBucket = []byte("values"), []byte("results
 
 // command sets a key. Its result has the former value.
 type command struct {
-	Key   string
+	Key   []byte // JSON would alter a string that is not UTF-8
 	Value []byte
 }
 
@@ -94,8 +94,8 @@ func execute(values *bbolt.Bucket, encoded []byte) ([]byte, error) {
 	if len(c.Key) == 0 || len(c.Key) > bbolt.MaxKeySize {
 		return fmt.Appendf([]byte{failed}, "a key must have 1 to %d bytes", bbolt.MaxKeySize), nil
 	}
-	former := lookUp(values, []byte(c.Key))
-	return former, values.Put([]byte(c.Key), append([]byte{found}, c.Value...))
+	former := lookUp(values, c.Key)
+	return former, values.Put(c.Key, append([]byte{found}, c.Value...))
 }
 
 // lookUp returns a copy, since bbolt's slices are valid only in their transaction.

@@ -19,7 +19,8 @@ import (
 // every command of a later leader.
 //
 // First take the epoch from a [Node.Status] in which this node leads. Then read the state with [Node.Query], decide, and write.
-// The command is never forwarded, and not retried once it may be in the log.
+// The command is never forwarded, and not retried once it may be in the log. After ErrUnknown it may still be pending, and
+// a query may lack it. A later call that succeeds comes after it, so make one that changes nothing before you decide again.
 func (n *Node) ApplyAsLeader(ctx context.Context, epoch int, command []byte) (result []byte, err error) {
 	defer func() { n.failedWrites.note(err) }()
 	if err := checkSize(command); err != nil {

@@ -3,8 +3,8 @@ package replicated
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -15,56 +15,55 @@ import (
 // Queries and backups call the machine on goroutines that the underlying node does not know, and that may outlast their
 // callers' contexts. This file lets Close wait for them.
 
-// callers counts those calls. Once it is closed, no further one is counted.
+// callers counts those calls.
 type callers struct {
-	running atomic.Int64 // plus closedBit
-	// idle is closed when closedBit is set and no counted call runs.
-	idle     chan struct{}
-	idleOnce sync.Once
+	running atomic.Int64
+	// closers counts the calls of Close that wait. No call begins meanwhile, or a stream of stale queries would never end.
+	closers atomic.Int32
 }
 
-const closedBit = 1 << 62
-
-// begin reports whether a call is counted. If so, it must be followed by end.
+// begin reports whether a call may begin. If so, end must follow.
 func (c *callers) begin() bool {
-	if c.running.Load() >= closedBit { // or a stream of later calls could keep the count above zero
+	if c.closers.Load() > 0 {
 		return false
 	}
-	if c.running.Add(1) >= closedBit {
+	c.running.Add(1)
+	if c.closers.Load() > 0 { // a closer may have seen the count without this call
 		c.end()
 		return false
 	}
 	return true
 }
 
-func (c *callers) end() { c.noteIdle(c.running.Add(-1)) }
+func (c *callers) end() { c.running.Add(-1) }
 
-func (c *callers) close() { c.noteIdle(c.running.Add(closedBit)) }
-
-func (c *callers) noteIdle(running int64) {
-	if running == closedBit {
-		c.idleOnce.Do(func() { close(c.idle) })
+// beginWhileRunning is begin for a call that a stopped node does not make.
+func (n *Node) beginWhileRunning() bool {
+	if !n.callers.begin() {
+		return false
 	}
+	if isClosed(n.done) {
+		n.callers.end()
+		return false
+	}
+	return true
 }
 
-// awaitCallers waits for the calls that have begun, after the underlying node has stopped.
-func (n *Node) awaitCallers() {
-	n.callers.close()
-	if errors.Is(n.node.Err(), node.ErrMachineBusy) { // Close has waited long enough, and fails anyway
-		return
+// awaitCallers waits for the calls that have begun, once the node has stopped.
+func (n *Node) awaitCallers() error {
+	c, limit := &n.callers, n.cfg.MachineTimeout
+	c.closers.Add(1)
+	defer c.closers.Add(-1)
+	for began := time.Now(); c.running.Load() > 0; time.Sleep(time.Millisecond) {
+		if limit > 0 && time.Since(began) >= limit {
+			return fmt.Errorf("the node has stopped, but %w from a query or a backup within %v, which may still be running",
+				node.ErrMachineBusy, limit)
+		}
 	}
-	var timeout <-chan time.Time
-	if limit := n.cfg.MachineTimeout; limit > 0 {
-		timeout = time.After(limit)
-	}
-	select {
-	case <-n.callers.idle:
-	case <-timeout:
-		n.callerIsStuck.Store(true)
-	}
+	return nil
 }
 
-// capturedState is the state of a DiskMachine, for a backup. It counts as a call of the machine until it is released.
+// capturedState is the state of a DiskMachine, for a backup. It counts as a call of the machine until write has returned.
 type capturedState struct {
 	index, applied, resultsFrom int64
 	write                       func(io.Writer) error // nil once it has been called
@@ -73,7 +72,7 @@ type capturedState struct {
 
 // capture calls the machine's Snapshot. If ctx ends first, the state is released when that call returns.
 func (n *Node) capture(ctx context.Context) (*capturedState, error) {
-	if !n.callers.begin() {
+	if !n.beginWhileRunning() {
 		return nil, ErrStopped
 	}
 	captured, failed := make(chan *capturedState), make(chan error, 1)
@@ -103,14 +102,15 @@ func (n *Node) capture(ctx context.Context) (*capturedState, error) {
 }
 
 func (s *capturedState) writeTo(w io.Writer) error {
+	defer s.callers.end()
 	write := s.write
 	s.write = nil
 	return write(w)
 }
 
+// release calls write, unless that has happened.
 func (s *capturedState) release() {
-	defer s.callers.end()
 	if s.write != nil {
-		session.Discard(s.write, errors.New("the backup does not need this snapshot"))
+		session.Discard(s.writeTo, errors.New("the backup does not need this snapshot"))
 	}
 }

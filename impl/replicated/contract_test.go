@@ -91,6 +91,27 @@ func TestCloseWaitsForCallers(t *testing.T) {
 	}
 }
 
+func TestOnlyCloseWaitsForQueries(t *testing.T) {
+	m := &watched{database: newDatabase()}
+	machines := withMachines(func(id int) replicated.StateMachine {
+		return map[int]replicated.StateMachine{1: newDatabase(), 2: m}[id]
+	})
+	onDamageable(t, 2, machines, func(c *damageable) {
+		c.add(2, 1)
+		n := c.nodes[2]
+		m.takes.Store(int64(3 * time.Second))
+		go n.QueryStale(nil)
+		time.Sleep(time.Millisecond)
+		require.NoError(t, n.Leave(c.within(time.Second)))
+		time.Sleep(2 * time.Second)
+		during := make(chan error, 1)
+		time.AfterFunc(time.Millisecond, func() { _, err := n.QueryStale(nil); during <- err })
+		require.NoError(t, n.Close())
+		require.Zero(t, m.running.Load())
+		require.ErrorIs(t, <-during, replicated.ErrStopped)
+	})
+}
+
 func TestViewsAreReleased(t *testing.T) {
 	t.Run("backups that time out", func(t *testing.T) {
 		m := &watched{database: newDatabase()}
@@ -135,6 +156,9 @@ func TestFailedOpenCanBeRepeated(t *testing.T) {
 	for name, between := range map[string]func(*faulty){
 		"as it is":          func(*faulty) {},
 		"after emptying it": func(m *faulty) { m.sum = 0 },
+		"with a failure of Snapshot": func(m *faulty) {
+			m.on("Snapshot", func() error { m.hook.Store(nil); return errors.ErrUnsupported })
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			onOneNode(t, new(counter), func(c *damageable, _ *replicated.Node) {
@@ -167,6 +191,30 @@ func TestOpenWaitsForTheMachineOfAFailedOpen(t *testing.T) {
 		time.AfterFunc(time.Second, release)
 		c.nodes[2] = must(replicated.Open(c.within(time.Minute), cfg))
 		c.requireCurrent(2)
+	})
+}
+
+// byValue is a machine that == cannot compare.
+type byValue struct {
+	*faulty
+	names []string
+}
+
+// The user may give the same storage to the next Open, in a machine that looks new.
+func TestNoRollbackBeginsAfterOpen(t *testing.T) {
+	onOneNode(t, new(counter), func(c *damageable, _ *replicated.Node) {
+		hung := new(faulty)
+		_, release := hung.hang(t, "Apply")
+		cfg, name := c.joiner(byValue{faulty: hung})
+		name()
+		_, err := replicated.Open(c.within(time.Second), cfg)
+		require.ErrorContains(t, err, "still closing")
+		time.Sleep(time.Second)
+		cfg.Machine = byValue{faulty: new(faulty)}
+		c.nodes[2] = must(replicated.Open(c.within(time.Minute), cfg))
+		release()
+		time.Sleep(time.Minute)
+		require.EqualValues(t, 1, hung.sum)
 	})
 }
 
@@ -251,7 +299,9 @@ func TestClusterFromExistingData(t *testing.T) {
 				cfg, name := c.joiner(newMachine(0))
 				name()
 				c.nodes[2] = must(replicated.Open(c.within(time.Minute), cfg))
-				c.requireCurrent(1, 2)
+				require.NoError(t, c.nodes[1].Leave(c.within(time.Minute)))
+				c.requireCurrent(2)
+				require.NotEmpty(t, c.read(2, "log-start"), "a repair could replay the log without the data")
 			})
 		})
 	}

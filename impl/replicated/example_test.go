@@ -116,7 +116,11 @@ func schedule(ctx context.Context, n *replicated.Node, decide func(state []byte)
 	if s.Leader != s.ID {
 		return nil
 	}
-	state, err := n.Query(ctx, nil) // includes all commands of earlier leaders
+	// This command changes nothing. It comes after any decision that an earlier call has left in doubt.
+	if _, err := n.ApplyAsLeader(ctx, s.Epoch, []byte("0")); err != nil {
+		return err
+	}
+	state, err := n.Query(ctx, nil)
 	if err != nil {
 		return err
 	}

@@ -10,19 +10,22 @@ import (
 	"time"
 )
 
-// A failed Open returns soon, even if its machine is still in a call. Its node then closes in the background, and the next
-// Open must not use that machine before it has finished.
+// A failed Open returns soon, even if its machine is still in a call. Its node then closes in the background. The next Open
+// with that machine waits for that, and does the rollback. A rollback never begins outside a call of Open, since the user may
+// by then have passed the machine's storage to another node.
 
 // abortTimeout is how long a failed Open waits for the node to close. It is shorter than machineTimeout, since the caller's
 // context may have ended.
 const abortTimeout = 1500 * time.Millisecond
 
-// failedOpen is a call of Open whose machine cannot be used again yet.
+// failedOpen is a call of Open whose machine cannot be used again yet. failedOpens guards it.
 type failedOpen struct {
-	machine StateMachine
-	dir     string
-	// unusable is set if the machine keeps commands for good. The entry then stays.
-	unusable error
+	dir      string
+	rollback *rollback
+	// isBusy is set while the node closes, or the rollback runs.
+	isBusy bool
+	// failure is that of the last rollback, until an Open has reported it.
+	failure error
 }
 
 // failedOpens has no channels, because its entries may belong to different bubbles of testing/synctest.
@@ -32,97 +35,122 @@ var failedOpens struct {
 }
 
 // abortOpen closes the node of a failed Open, and makes its machine ready for the next.
-func (n *Node) abortOpen(cfg *Config) error {
-	f := &failedOpen{machine: cfg.Machine, dir: cfg.Dir}
+func (n *Node) abortOpen() error {
+	f := &failedOpen{dir: n.cfg.Dir, rollback: n.rollback, isBusy: true}
 	failedOpens.Lock()
 	failedOpens.all = append(failedOpens.all, f)
 	failedOpens.Unlock()
-
-	finished := make(chan error, 1)
 	go func() {
 		n.Close() // its error is reported below
 		n.node.Node().WaitForMachine()
-		finished <- f.finish(n.rollback.restore())
+		f.pause(n.rollback.isNeeded() && n.machine.HasBegunCommand(), nil)
 	}()
-	select {
-	case err := <-finished:
-		return errors.Join(n.Err(), err)
-	case <-time.After(abortTimeout):
-		return errors.Join(n.Err(), fmt.Errorf("the node is still closing: %w", context.DeadlineExceeded))
-	}
+	ctx, cancel := context.WithTimeout(context.Background(), abortTimeout)
+	defer cancel()
+	err := f.await(ctx, "the node is still closing")
+	return errors.Join(n.Err(), err)
 }
 
-// finish takes the error of the machine's rollback, and returns what Open reports of it.
-func (f *failedOpen) finish(err error) error {
-	if err != nil {
-		err = fmt.Errorf("a failed Open has left commands in Config.Machine, so use a new one: %w", err)
-	}
-	failedOpens.Lock()
-	defer failedOpens.Unlock()
-	f.unusable = err
-	if err == nil || !hasIdentity(f.machine) {
-		failedOpens.all = slices.DeleteFunc(failedOpens.all, func(other *failedOpen) bool { return other == f })
-	}
-	return err
-}
-
-// awaitFailedOpen waits until no earlier Open uses the machine of a configuration.
+// awaitFailedOpen waits until the machine of a configuration is as an earlier Open has found it.
 func awaitFailedOpen(ctx context.Context, cfg *Config) error {
-	const pollEvery = 5 * time.Millisecond
+	failedOpens.Lock()
+	earlier := slices.DeleteFunc(slices.Clone(failedOpens.all), func(f *failedOpen) bool { return !f.hasMachineOf(cfg) })
+	failedOpens.Unlock()
+	for _, f := range earlier {
+		if err := f.await(ctx, "the state machine has not returned from a call of an earlier Open"); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (f *failedOpen) await(ctx context.Context, waiting string) error {
+	const pollEvery = 2 * time.Millisecond
 	for {
-		isInUse, unusable := findFailedOpen(cfg)
-		if !isInUse || unusable != nil {
-			return unusable
+		if isOver, err := f.advance(); isOver {
+			return err
 		}
 		select {
 		case <-time.After(pollEvery):
 		case <-ctx.Done():
-			return fmt.Errorf("wait for the state machine to return from a call of an earlier Open: %w", ctx.Err())
+			return fmt.Errorf("%s: %w", waiting, ctx.Err())
 		}
 	}
 }
 
-func findFailedOpen(cfg *Config) (found bool, unusable error) {
+// advance begins the rollback if that is due. It reports whether the machine is ready, or the rollback has failed.
+func (f *failedOpen) advance() (isOver bool, err error) {
 	failedOpens.Lock()
 	defer failedOpens.Unlock()
-	for _, f := range failedOpens.all {
-		if f.mayHaveMachineOf(cfg) {
-			return true, f.unusable
-		}
+	switch {
+	case f.isBusy:
+		return false, nil
+	case f.failure != nil:
+		err, f.failure = f.failure, nil // the next Open tries again
+		return true, fmt.Errorf("a failed Open has left commands in Config.Machine, so use a new one: %w", err)
+	case !slices.Contains(failedOpens.all, f):
+		return true, nil
 	}
+	f.isBusy = true
+	go func() {
+		err := f.rollback.restore()
+		f.pause(err != nil, err)
+	}()
 	return false, nil
 }
 
-// mayHaveMachineOf compares the machines. If their values cannot tell, it takes an equal directory for a repeated call.
-func (f *failedOpen) mayHaveMachineOf(cfg *Config) bool {
-	a, b := reflect.ValueOf(f.machine), reflect.ValueOf(cfg.Machine)
-	switch {
-	case a.Type() != b.Type():
-		return false
-	case !hasIdentity(f.machine):
-		return f.dir == cfg.Dir
-	case a.Kind() == reflect.Map:
-		return a.Pointer() == b.Pointer()
+// pause ends a use of the machine. The entry stays while the machine has commands. But it must not refuse a new machine that
+// looks the same.
+func (f *failedOpen) pause(hasCommands bool, failure error) {
+	failedOpens.Lock()
+	defer failedOpens.Unlock()
+	f.isBusy, f.failure = false, failure
+	if !hasCommands || failure != nil && !refersToState(reflect.ValueOf(f.rollback.user)) {
+		failedOpens.all = slices.DeleteFunc(failedOpens.all, func(other *failedOpen) bool { return other == f })
 	}
-	return b.Comparable() && a.Equal(b)
 }
 
-// hasIdentity reports whether a new machine can be told from this one: it is a map, a pointer to some state, or a comparable
-// struct with one of those.
-func hasIdentity(machine StateMachine) bool {
-	v := reflect.ValueOf(machine)
-	return v.Kind() == reflect.Map || v.Comparable() && pointsToState(v)
+// hasMachineOf compares the machines. If their values cannot tell, it takes an equal directory for a repeated call.
+func (f *failedOpen) hasMachineOf(cfg *Config) bool {
+	earlier := reflect.ValueOf(f.rollback.user)
+	return isCopy(earlier, reflect.ValueOf(cfg.Machine)) && (refersToState(earlier) || f.dir == cfg.Dir)
 }
 
-func pointsToState(v reflect.Value) bool {
+// isCopy is == for values of any type. It compares maps, slices and functions by their addresses.
+func isCopy(a, b reflect.Value) bool {
+	if !a.IsValid() || !b.IsValid() || a.Type() != b.Type() {
+		return !a.IsValid() && !b.IsValid()
+	}
+	switch a.Kind() {
+	case reflect.Map, reflect.Slice, reflect.Func:
+		return a.Pointer() == b.Pointer()
+	case reflect.Interface:
+		return isCopy(a.Elem(), b.Elem())
+	case reflect.Struct:
+		for i := range a.NumField() {
+			if !isCopy(a.Field(i), b.Field(i)) {
+				return false
+			}
+		}
+		return true
+	}
+	return !a.Comparable() || !b.Comparable() || a.Equal(b)
+}
+
+// refersToState reports whether a new machine would differ from this one, since it points to memory of its own.
+func refersToState(v reflect.Value) bool {
 	switch v.Kind() {
 	case reflect.Pointer:
 		return !v.IsNil() && v.Type().Elem().Size() > 0
+	case reflect.Map, reflect.Chan:
+		return !v.IsNil()
+	case reflect.Slice:
+		return v.Cap() > 0
 	case reflect.Interface:
-		return pointsToState(v.Elem())
+		return refersToState(v.Elem())
 	case reflect.Struct:
 		for i := range v.NumField() {
-			if pointsToState(v.Field(i)) {
+			if refersToState(v.Field(i)) {
 				return true
 			}
 		}

@@ -39,11 +39,13 @@ type localReads struct {
 // It waits for no other node, but up to a fetch timeout for a machine that is busy or replays the log. Then it
 // fails with ErrBusy, as it does while a restarted node fetches the records that damage has cost it.
 //
-// It still calls the machine after [Node.Close]. So stop calling it before you close the machine's storage.
+// It fails with ErrStopped while [Node.Close] waits for queries, but calls the machine again afterwards. So
+// stop calling it before you close the machine's storage.
 func (n *Node) QueryStale(query []byte) ([]byte, error) {
-	if n.callers.begin() {
-		defer n.callers.end()
+	if !n.callers.begin() {
+		return nil, ErrStopped
 	}
+	defer n.callers.end()
 	if n.local.lostRecords.Load() {
 		// The node's former commits are among the records that a leader sends it up to its floor.
 		if s := n.node.State(); s.Floor != (core.Position{}) || s.HighWatermark < 0 || !n.acknowledge(int64(s.HighWatermark)) {

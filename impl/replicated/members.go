@@ -41,7 +41,7 @@ type Status struct {
 	// Applied is the log offset up to which this node's machine has applied commands.
 	Applied int64
 	// Trouble explains why the node has no leader or does not catch up, once that is known. It also reports a
-	// machine that is stalled, a snapshot that has failed, and why all recent writes or reads have failed.
+	// machine that is stalled, a snapshot that has failed, and why all recent writes or reads have timed out.
 	Trouble string
 }
 
@@ -207,6 +207,8 @@ func (n *Node) remove(ctx context.Context, id int, force bool) error {
 
 // Leave removes this node from the voters, and closes it. Its directory may then be deleted. If the removal fails,
 // for example with ErrNoMajority, the node keeps running. Leave never removes another node that has this one's id.
+//
+// It does not wait for running queries and backups. Call [Node.Close] too, before you close the machine's storage.
 func (n *Node) Leave(ctx context.Context) error {
 	if err := n.changeVoters(ctx, kindRemove, change{ID: n.cfg.ID, Directory: n.cfg.Directory}); err != nil {
 		return err

@@ -64,10 +64,8 @@ type Node struct {
 	// Each counts the failures of one kind of call, since its last success.
 	failedWrites, failedReads failures
 
-	callers callers
-	// callerIsStuck is set before done is closed, if Close has given up on one of their calls.
-	callerIsStuck atomic.Bool
-	rollback      *rollback
+	callers  callers
+	rollback *rollback
 
 	appliedTo        int64 // the end of the last batch or snapshot that the machine was given; only its goroutine uses it
 	checkpoints      checkpoints
@@ -99,10 +97,17 @@ func (n *Node) log() *slog.Logger {
 func (n *Node) Close() error {
 	n.node.Close()
 	<-n.done
-	return n.Err()
+	err := n.Err()
+	if errors.Is(err, node.ErrMachineBusy) { // it has waited long enough
+		return err
+	}
+	if stuck := n.awaitCallers(); stuck != nil {
+		return errors.Join(err, stuck)
+	}
+	return err
 }
 
-// closeWithin is Close for a caller with a context. If that ends, the node continues to close.
+// closeWithin is Close for a caller with a context, without the wait for queries and backups. If that ends, the node continues to close.
 func (n *Node) closeWithin(ctx context.Context) error {
 	go n.node.Close()
 	select {
@@ -117,14 +122,7 @@ func (n *Node) closeWithin(ctx context.Context) error {
 func (n *Node) Done() <-chan struct{} { return n.done }
 
 // Err returns the failure that stopped the node, or nil.
-func (n *Node) Err() error {
-	err := n.node.Err()
-	if n.callerIsStuck.Load() {
-		err = errors.Join(err, fmt.Errorf("the node has stopped, but %w from a query or a backup within %v, which may still be running",
-			node.ErrMachineBusy, n.cfg.MachineTimeout))
-	}
-	return err
-}
+func (n *Node) Err() error { return n.node.Err() }
 
 // Snapshot takes a snapshot on this node now, and returns when it is durable or has failed.
 func (n *Node) Snapshot(ctx context.Context) error {

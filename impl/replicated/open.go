@@ -42,7 +42,7 @@ func open(ctx context.Context, cfg Config) (*Node, error) {
 		return nil, err
 	}
 	n := &Node{cfg: cfg.node(), observer: cfg.Observer, machine: session.New(cfg.Machine), started: make(chan struct{}), done: make(chan struct{})}
-	n.window, n.callers.idle, n.rollback = flow.NewWindow(), make(chan struct{}), newRollback(cfg.Machine)
+	n.window, n.rollback = flow.NewWindow(), newRollback(cfg.Machine)
 	n.stream.n, n.groups.n = n, n
 	n.reads.call, n.writes.call = n.callInLeadership, n.callInLeadership
 	n.leadership, n.endLeadership = context.WithCancel(context.Background())
@@ -71,7 +71,6 @@ func open(ctx context.Context, cfg Config) (*Node, error) {
 		n.endLeadership()
 		n.mu.Unlock()
 		p.unregister()
-		n.awaitCallers()
 		close(n.done)
 	}()
 	go n.watch()
@@ -83,7 +82,7 @@ func open(ctx context.Context, cfg Config) (*Node, error) {
 		err = endRestore(fileSystem(&n.cfg), cfg.Dir)
 	}
 	if err != nil {
-		return nil, errors.Join(err, n.abortOpen(&cfg))
+		return nil, errors.Join(err, n.abortOpen())
 	}
 	n.rollback.forget()
 	return n, nil

@@ -17,7 +17,7 @@ func (n *Node) Query(ctx context.Context, query []byte) (result []byte, err erro
 	if err := n.barrier(ctx); err != nil {
 		return nil, err
 	}
-	if !n.callers.begin() {
+	if !n.beginWhileRunning() {
 		return nil, ErrStopped
 	}
 	view, err := n.machine.View(ctx)

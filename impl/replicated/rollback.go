@@ -30,8 +30,8 @@ type rollback struct {
 
 // savedState is a snapshot, or the reason why there is none.
 type savedState struct {
-	bytes.Buffer
-	err error
+	snapshot []byte
+	err      error
 }
 
 // openPatience is how long the first command waits for Open to return. A restart then needs no snapshot.
@@ -60,12 +60,23 @@ func (r *rollback) before(b node.Batch, machine *session.Machine) {
 	if r.hasOpened.Load() {
 		return
 	}
-	first := new(savedState)
-	first.err = recovering(func() error { return machine.Save(first) })
-	r.first.Store(first)
+	r.first.Store(save(machine))
 	if r.hasOpened.Load() { // forget may have run meanwhile
 		r.first.Store(nil)
 	}
+}
+
+// save tries a few times. A machine without snapshots may still join, so it then gives up.
+func save(machine *session.Machine) *savedState {
+	var err error
+	for _, pause := range []time.Duration{0, 10 * time.Millisecond, 100 * time.Millisecond} {
+		time.Sleep(pause)
+		var snapshot bytes.Buffer
+		if err = recovering(func() error { return machine.Save(&snapshot) }); err == nil {
+			return &savedState{snapshot: snapshot.Bytes()}
+		}
+	}
+	return &savedState{err: err}
 }
 
 // hasUserCommand is false for the records that open a session, and for [node.Config].NoOp.
@@ -81,16 +92,16 @@ func (r *rollback) forget() {
 	r.admitCommands()
 }
 
-// restore restores the first state, if the machine has left it. No other call of the machine may be running.
+// isNeeded reports whether the machine may have left its first state.
+func (r *rollback) isNeeded() bool { return r.first.Load() != nil }
+
+// restore restores the first state. No other call of the machine may be running.
 func (r *rollback) restore() error {
 	first := r.first.Load()
-	switch {
-	case first == nil:
-		return nil
-	case first.err != nil:
+	if first.err != nil {
 		return fmt.Errorf("take a snapshot of the empty machine: %w", first.err)
 	}
-	if err := recovering(func() error { return r.user.Restore(first) }); err != nil {
+	if err := recovering(func() error { return r.user.Restore(bytes.NewReader(first.snapshot)) }); err != nil {
 		return fmt.Errorf("restore the snapshot of the empty machine: %w", err)
 	}
 	return nil

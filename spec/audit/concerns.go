@@ -25,7 +25,7 @@ var sizes = map[string]size{
 	"snapshot":   {models: 12, deep: 48, guarantees: 5, goals: 13, mutations: 12},
 	"cluster-id": {models: 28, deep: 3, guarantees: 25, goals: 27, mutations: 35},
 	"membership": {models: 39, deep: 115, guarantees: 3, goals: 9, mutations: 26},
-	"sessions":   {models: 5, guarantees: 6, goals: 3, mutations: 15},
+	"sessions":   {models: 6, guarantees: 7, goals: 3, mutations: 17},
 }
 
 // paired lists the concerns that have a composed model for each pair. Membership is not included, because its own

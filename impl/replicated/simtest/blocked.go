@@ -37,18 +37,31 @@ func (w *watchdog) watch(call func()) {
 	if w.hasReleased.Load() {
 		patience = laterPatience
 	}
-	released := make(chan struct{})
+	returned, ended := make(chan struct{}), make(chan struct{})
 	release := time.AfterFunc(patience, func() {
-		defer close(released)
-		if w.releaseViews() > 0 {
-			w.hasReleased.Store(true)
-		}
+		defer close(ended)
+		w.releaseUntil(returned)
 	})
 	report := time.AfterFunc(reportAfter, w.report)
 	defer report.Stop()
 	call()
+	close(returned)
 	if !release.Stop() {
-		<-released
+		<-ended
+	}
+}
+
+// releaseUntil keeps releasing views, since the call may capture one before it executes a command.
+func (w *watchdog) releaseUntil(returned <-chan struct{}) {
+	for {
+		if w.releaseViews() > 0 {
+			w.hasReleased.Store(true)
+		}
+		select {
+		case <-returned:
+			return
+		case <-time.After(laterPatience):
+		}
 	}
 }
 

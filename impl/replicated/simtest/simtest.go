@@ -10,7 +10,7 @@
 // can differ, and an error lists what happened. All functions of a [Config], and the machines, are called one at a
 // time on the caller's goroutine, where they see the real clock. The exception serves databases whose writes wait for their open
 // views: if a call takes a second, the functions that Snapshot has returned are called beside it, as a real node would.
-// A call that has not returned after ten seconds is logged with its stack.
+// Once that has happened, 5 ms suffice. A call that has not returned after ten seconds is logged with its stack.
 package simtest
 
 import (

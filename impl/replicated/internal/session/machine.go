@@ -313,6 +313,9 @@ func (m *Machine) result(h Header, offset int64) ([]byte, Outcome) {
 // Executed counts the commands that Apply has executed. It must not overlap with Apply.
 func (m *Machine) Executed() int { return m.executed }
 
+// HasBegunCommand reports whether Apply has executed a command, or has failed in one. It must not overlap with Apply.
+func (m *Machine) HasBegunCommand() bool { return m.executed > 0 || m.broken.Load() }
+
 // Call names the method of the wrapped machine that an update is in or waits for, or is empty.
 func (m *Machine) Call() string { return callNames[m.guard.call.Load()] }
 
