@@ -114,6 +114,7 @@ func listedLives() (list []module.Live) {
 					return module.Subject{}, fmt.Errorf("%s=%s: %w", s.Name, s.Value, err)
 				}
 			}
+			changed.MergeFlush = changed.MergeFlush && changed.Crashes == 0 // it would hide what a crash loses
 			var v kraft.Variant
 			if mu, ok := models.MutationNamed(mutation); ok {
 				v.Mutation = mu

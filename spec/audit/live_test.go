@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/internal/shared/testlevel"
+	"github.com/quorate/quorate/spec/audit"
 )
 
 // TestLiveness checks the liveness models, and that each liveness mutation violates a property.
@@ -52,4 +53,17 @@ func TestLockOfCheckpoints(t *testing.T) {
 		require.NoError(t, err)
 		assert.Equal(t, id == "", res.Status == checker.Holds, id)
 	}
+}
+
+// A crash that is added to a live model can lose records.
+func TestAddedCrashUnmergesFlushes(t *testing.T) {
+	m := audit.Modules[0]
+	states := func(set string) uint64 {
+		l := m.Lives[slices.IndexFunc(m.Lives, func(l module.Live) bool { return l.Name == "live-to-dynamic" })]
+		l.Set = module.Settings(set)
+		res, err := m.RunLive(&l, "", checker.Options{})
+		require.NoError(t, err)
+		return res.Distinct
+	}
+	assert.Equal(t, states("crashes=1 merge-flush=false"), states("crashes=1"))
 }

@@ -194,8 +194,20 @@ func (m *LiveModel) fairness(id kraft.ID) []contract.Fairness {
 				add(a.String()+" to "+dst.String(), s)
 			}
 		}
+		if m.mayLoseAddition(id) {
+			s := stepsOfReplica(id, kraft.ActionSendVoteRequest)
+			s.Mask, s.Args = 0xff, uint32(dst)
+			add("SendVoteRequest to "+dst.String(), s)
+			list[len(list)-1].Strong = true
+		}
 	}
 	return list
+}
+
+// mayLoseAddition reports whether a crash may leave a replica as a voter of its own set only. No leader contacts it then,
+// so it learns the epoch only by asking. Weak fairness would let its timer end every round of pre-votes before it asks.
+func (m *LiveModel) mayLoseAddition(id kraft.ID) bool {
+	return m.Adds > 0 && m.Crashes > 0 && m.PreVote.Has(id) && !m.VoterSet().Has(id)
 }
 
 // assumes describes the assumptions.
@@ -209,6 +221,9 @@ func (m *LiveModel) assumes() string {
 	}
 	if m.CutOff {
 		return end + "a majority is down for good, no answer is lost and nobody crashes; each step that stays possible is taken"
+	}
+	if m.mayLoseAddition(kraft.ID(m.Size())) {
+		end += "an added voter that keeps timing out asks every voter, "
 	}
 	return end + "no answer is lost, nobody crashes and no client writes; only " + m.First.String() +
 		" stands, whose log is not behind those of a majority that is up, and its timer waits while it hears a leader or has yet to ask; " +

@@ -40,6 +40,13 @@ func TestLiveModels(t *testing.T) {
 	}
 }
 
+// A crashed replica may restart in every model, so a merged flush would hide the records that it has lost.
+func TestCrashesOfLiveModelsLoseRecords(t *testing.T) {
+	for _, m := range LiveModels {
+		assert.False(t, m.MergeFlush && m.Crashes > 0, m.Name)
+	}
+}
+
 // large is the state count above which models are left to quorate check and quorate bugs, which compare all models
 // with their pins.
 const large = 200_000

@@ -51,24 +51,24 @@ var LiveModels = []LiveModel{
 	{
 		Model: kraft.Model{
 			Name: "live-crash", Why: "a voter that crashes, and may stay down", Deep: true,
-			Voters: 3, Epochs: 4, PreVote: kraft.All(3), Stand: kraft.Stand(kraft.AOrB), Crashes: 1, StaysDown: true, InFlight: 1, Immediate: allKinds, MergeFlush: true,
+			Voters: 3, Epochs: 4, PreVote: kraft.All(3), Stand: kraft.Stand(kraft.AOrB), Crashes: 1, StaysDown: true, InFlight: 1, Immediate: allKinds,
 		},
 		Prefix: 1, First: kraft.ReplicaA, Claims: preVoteClaims,
-		Pin: LivePin{Distinct: 372693, Suffix: 333858, Fair: 152},
+		Pin: LivePin{Distinct: 677893, Suffix: 607110, Fair: 153},
 	},
 	{
 		Model: kraft.Model{
 			Name: "live-cut-off", Why: "two of three voters are down for good", Deep: true,
-			Voters: 3, Epochs: 4, PreVote: kraft.All(3), Stand: kraft.Stand(kraft.JustA), Crashes: 2, StaysDown: true, InFlight: 1, Immediate: allKinds, MergeFlush: true,
+			Voters: 3, Epochs: 4, PreVote: kraft.All(3), Stand: kraft.Stand(kraft.JustA), Crashes: 2, StaysDown: true, InFlight: 1, Immediate: allKinds,
 		},
 		Prefix: 1, First: kraft.ReplicaA, CutOff: true, Claims: []string{"CutOffLeaderGivesUp"},
-		Pin: LivePin{Distinct: 169310, Suffix: 1830, Fair: 222},
+		Pin: LivePin{Distinct: 299095, Suffix: 2624, Fair: 262},
 	},
 	{
 		Model: kraft.Model{
 			Name: "live-cut-off-observer", Why: "two of three voters are down for good, while an observer keeps fetching",
 			Voters: 3, Observers: 1, Epochs: 2, PreVote: kraft.All(4), Stand: kraft.Stand(kraft.JustA), Crashes: 2, StaysDown: true,
-			Formed: true, InFlight: 1, Immediate: allKinds, MergeFlush: true,
+			Formed: true, InFlight: 1, Immediate: allKinds,
 		},
 		Prefix: 1, First: kraft.ReplicaA, CutOff: true, Claims: []string{"CutOffLeaderGivesUp"},
 		Pin: LivePin{Distinct: 12210, Suffix: 31, Fair: 3},
@@ -76,10 +76,10 @@ var LiveModels = []LiveModel{
 	{
 		Model: kraft.Model{
 			Name: "live-observer", Why: "an observer beside three voters, one of which may be down", Deep: true,
-			Voters: 3, Observers: 1, Epochs: 5, Crashes: 1, StaysDown: true, InFlight: 1, Immediate: allKinds, MergeFlush: true,
+			Voters: 3, Observers: 1, Epochs: 5, Crashes: 1, StaysDown: true, InFlight: 1, Immediate: allKinds,
 		},
 		Prefix: 1, First: kraft.ReplicaA, Claims: claims,
-		Pin: LivePin{Distinct: 284226, Suffix: 261842, Fair: 329},
+		Pin: LivePin{Distinct: 1117026, Suffix: 1065835, Fair: 331},
 	},
 	{
 		Model: kraft.Model{
@@ -100,10 +100,10 @@ var LiveModels = []LiveModel{
 	{
 		Model: kraft.Model{
 			Name: "live-leader-leaves", Why: "a leader removes itself, and one of the two voters that are left is down for good",
-			Voters: 3, Epochs: 3, PreVote: kraft.All(3), Stand: kraft.Stand(kraft.JustA), Removes: 1, Changing: kraft.JustA, Crashes: 1, StaysDown: true, Formed: true, InFlight: 1, Immediate: allKinds, MergeFlush: true,
+			Voters: 3, Epochs: 3, PreVote: kraft.All(3), Stand: kraft.Stand(kraft.JustA), Removes: 1, Changing: kraft.JustA, Crashes: 1, StaysDown: true, Formed: true, InFlight: 1, Immediate: allKinds,
 		},
 		Prefix: 1, First: kraft.ReplicaA, CutOff: true, Claims: []string{"CutOffLeaderGivesUp"},
-		Pin: LivePin{Distinct: 9081, Suffix: 306, Fair: 12},
+		Pin: LivePin{Distinct: 19199, Suffix: 800, Fair: 12},
 	},
 	{
 		Model: kraft.Model{
@@ -117,10 +117,10 @@ var LiveModels = []LiveModel{
 	{
 		Model: kraft.Model{
 			Name: "live-add", Why: "a third voter is added, may not know it, and is needed when one of the two is down",
-			Voters: 2, Observers: 1, Epochs: 4, PreVote: kraft.All(3), Stand: kraft.Stand(kraft.JustA), Adds: 1, Crashes: 1, StaysDown: true, Formed: true, InFlight: 1, Immediate: allKinds, MergeFlush: true,
+			Voters: 2, Observers: 1, Epochs: 4, PreVote: kraft.All(3), Stand: kraft.Stand(kraft.JustA), Adds: 1, Crashes: 1, StaysDown: true, Bootstrap: true, Formed: true, InFlight: 1, Immediate: allKinds,
 		},
 		Prefix: 1, First: kraft.ReplicaB, Claims: claims,
-		Pin: LivePin{Distinct: 21618, Suffix: 18706, Fair: 20},
+		Pin: LivePin{Distinct: 54397, Suffix: 49755, Fair: 22},
 	},
 	{
 		Model: kraft.Model{
@@ -141,10 +141,10 @@ var LiveModels = []LiveModel{
 	{
 		Model: kraft.Model{
 			Name: "live-read", Why: "a read waits for the responses of a majority",
-			Voters: 3, Epochs: 4, Stand: kraft.Stand(kraft.JustA), Reads: 1, Crashes: 1, StaysDown: true, Formed: true, InFlight: 1, Immediate: allKinds, MergeFlush: true,
+			Voters: 3, Epochs: 4, Stand: kraft.Stand(kraft.JustA), Reads: 1, Crashes: 1, StaysDown: true, Formed: true, InFlight: 1, Immediate: allKinds,
 		},
 		Prefix: 1, First: kraft.ReplicaA, Claims: slices.Concat(progress, []string{"ReadEnds"}),
-		Pin: LivePin{Distinct: 1132, Suffix: 1130, Fair: 24},
+		Pin: LivePin{Distinct: 2804, Suffix: 2802, Fair: 24},
 	},
 	{
 		Model: kraft.Model{
@@ -165,18 +165,18 @@ var LiveModels = []LiveModel{
 	{
 		Model: kraft.Model{
 			Name: "live-diverged", Why: "the shorter log has the later epoch, and the third voter may be down",
-			Voters: 3, Epochs: 5, Start: kraft.StartDiverged, Records: 2, Crashes: 1, StaysDown: true, InFlight: 1, Immediate: allKinds, MergeFlush: true,
+			Voters: 3, Epochs: 5, Start: kraft.StartDiverged, Records: 2, Crashes: 1, StaysDown: true, InFlight: 1, Immediate: allKinds,
 		},
 		Prefix: 2, First: kraft.ReplicaC, Claims: claims,
-		Pin: LivePin{Distinct: 9126, Suffix: 9054, Fair: 45},
+		Pin: LivePin{Distinct: 27706, Suffix: 27588, Fair: 49},
 	},
 	{
 		Model: kraft.Model{
 			Name: "live-failover", Why: "with Pre-Vote, the first leader or another voter may stay down",
-			Voters: 3, Epochs: 4, PreVote: kraft.All(3), Formed: true, Crashes: 1, StaysDown: true, InFlight: 1, Immediate: allKinds, MergeFlush: true,
+			Voters: 3, Epochs: 4, PreVote: kraft.All(3), Formed: true, Crashes: 1, StaysDown: true, InFlight: 1, Immediate: allKinds,
 		},
 		Prefix: 1, First: kraft.ReplicaB, Claims: slices.Concat(claims, []string{"PreVoteEnds"}),
-		Pin: LivePin{Distinct: 4078, Suffix: 4026, Fair: 11},
+		Pin: LivePin{Distinct: 5346, Suffix: 5294, Fair: 11},
 	},
 	{
 		Model: kraft.Model{

@@ -143,7 +143,7 @@ var LivenessMutations = []LivenessMutation{
 			},
 			Model: "live-cut-off", Property: "CutOffLeaderGivesUp",
 		},
-		Stem: 8, Cycle: 0,
+		Stem: 9, Cycle: 0,
 	},
 	{
 		Mutation: kraft.Mutation{
@@ -246,7 +246,7 @@ var LivenessMutations = []LivenessMutation{
 			},
 			Model: "live-observer", Property: "CatchesUp",
 		},
-		Stem: 8, Cycle: 0,
+		Stem: 10, Cycle: 0,
 	},
 	{
 		Mutation: kraft.Mutation{
@@ -260,7 +260,7 @@ var LivenessMutations = []LivenessMutation{
 			},
 			Model: "live-observer", Property: "CatchesUp",
 		},
-		Stem: 12, Cycle: 0,
+		Stem: 14, Cycle: 0,
 	},
 	{
 		Mutation: kraft.Mutation{
@@ -302,7 +302,7 @@ var LivenessMutations = []LivenessMutation{
 			},
 			Model: "live-leader-leaves", Property: "CutOffLeaderGivesUp",
 		},
-		Stem: 4, Cycle: 0,
+		Stem: 6, Cycle: 0,
 	},
 	{
 		Mutation: kraft.Mutation{
@@ -317,7 +317,7 @@ var LivenessMutations = []LivenessMutation{
 			},
 			Model: "live-add", Property: "LeaderElectedAndStays",
 		},
-		Stem: 4, Cycle: 3,
+		Stem: 5, Cycle: 3,
 	},
 	{
 		Mutation: kraft.Mutation{
