@@ -160,7 +160,7 @@ func symmetry(g *gate.Gate) error {
 		if res.Distinct != want && res.LimitedBy == "" {
 			g.Moved = append(g.Moved, gate.MovedPin{File: orbitsPinned, Model: m.Name, Counts: map[string]uint64{"": res.Distinct}})
 		}
-		fmt.Fprintf(tw, "%s\t%s\t%d\t%s\t%.1f x\t%s\t%.2f\n", m.Name, g.Mark(res, res.Distinct, want), res.Symmetry, g.Mark(res, res.Unreduced, m.Distinct),
+		fmt.Fprintf(tw, "%s\t%s\t%d\t%s\t%.1f x\t%s\t%.2f\n", m.Name, g.Mark(res, res.Distinct, want), res.Symmetry, markUnreduced(g, m.Name, res),
 			float64(res.Unreduced)/float64(max(1, res.Distinct)), g.Judge(m.Model, res), res.Seconds)
 	}
 	for _, k := range []counts{{"2pc5", 314, 2_047}, {"2pc7", 920, 8_409}, {"2pc10", 3_300, 43_297}, {"elect3_3", 32_514, 107_204}} {
@@ -171,6 +171,17 @@ func symmetry(g *gate.Gate) error {
 		fmt.Fprintf(tw, "%s\t%s\t\t\t\t%s\t%.2f\n", k.name, gate.Count(res.Distinct), note, res.Seconds)
 	}
 	return tw.Flush()
+}
+
+// markUnreduced formats the number of states that the orbits stand for. If the model's own run has found another number,
+// the symmetry is broken, and no new pin can correct that.
+func markUnreduced(g *gate.Gate, model string, reduced *checker.Result) string {
+	full := g.Results[model]
+	if reduced.LimitedBy != "" || reduced.Unreduced == full.Distinct {
+		return gate.Count(reduced.Unreduced)
+	}
+	g.Wrong++
+	return fmt.Sprintf("%s* (%s without symmetry)", gate.Count(reduced.Unreduced), gate.Count(full.Distinct))
 }
 
 // reducedRun returns a symmetry-reduced run of a model, reusing the default run if there is one. With -deep, it
