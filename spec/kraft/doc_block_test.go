@@ -26,11 +26,13 @@ type block struct {
 
 func (b block) lines(list []ast.Stmt) (lines []string) {
 	for _, statement := range list {
+		used := b.pending
 		own := b.statement(statement)
 		if len(own) == 1 { // a function literal may have several lines
 			own = strings.Split(own[0], "\n")
 		}
 		if len(own) > 0 && strings.Contains(own[0], ".large") { // the capacity of a log is no part of the protocol
+			b.pending = used
 			continue
 		}
 		if len(own) > 0 && b.arguments == nil {
@@ -169,7 +171,7 @@ func (b block) ifStatement(s *ast.IfStmt) []string {
 	if s.Else != nil {
 		otherwise = b.statement(s.Else)
 	}
-	if b.isConstant(s.Cond, "false") {
+	if b.isConstant(s.Cond, "false") || b.differsFromItself(s) {
 		return otherwise
 	}
 	// The body comes first, so that the helpers of a condition are not shown if the statement has no effect.
@@ -195,6 +197,13 @@ func (b block) isConstant(condition ast.Expr, value string) bool {
 	used := b.pending
 	defer func() { b.pending = used }()
 	return b.text(condition) == value
+}
+
+// differsFromItself reports whether the rules reduce a statement to "if x := y; x != y".
+func (b block) differsFromItself(s *ast.IfStmt) bool {
+	used := b.pending
+	defer func() { b.pending = used }()
+	return s.Init != nil && strings.Replace(b.simple(s.Init), " := ", " != ", 1) == b.text(s.Cond)
 }
 
 // refuses reports whether a statement is "if … { return false }" in a function with guards.

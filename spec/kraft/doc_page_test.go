@@ -28,6 +28,7 @@ const (
 func checkPage(t *testing.T) {
 	want := renderPage(t)
 	assert.NotRegexp(t, `Rules\.\w+\(|Require\(`, want, "a rule or a guard is not written in place")
+	assert.NotRegexp(t, `NewLarge|meta != n\.Meta`, want, "the page has code that the protocol never runs")
 	if *updateQuotes {
 		require.NoError(t, os.WriteFile(pageFile, []byte(want), 0o644))
 	}
