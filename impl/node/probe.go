@@ -250,6 +250,8 @@ func trouble(err error) (leaderless.Trouble, string) {
 		return leaderless.Nameless, name.Err
 	case errors.Is(err, sasl.ErrFailed):
 		return leaderless.Unauthenticated, strings.TrimPrefix(err.Error(), sasl.ErrFailed.Error()+": ")
+	case errors.Is(err, sasl.ErrClosed):
+		return leaderless.Silent, err.Error()
 	case errors.Is(err, dial.ErrTLS):
 		return leaderless.Insecure, strings.TrimPrefix(err.Error(), dial.ErrTLS.Error()+": ")
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, os.ErrDeadlineExceeded), errors.As(err, &late) && late.Timeout():

@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/impl/node/internal/dial"
 	"github.com/quorate/quorate/impl/node/internal/peers"
 	"github.com/quorate/quorate/impl/node/loopback"
+	"github.com/quorate/quorate/impl/sasl"
 	"github.com/quorate/quorate/impl/wire"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -180,6 +181,19 @@ func TestTrouble(t *testing.T) {
 		require.Equal(t, c.kind, kind, c.err)
 		require.Equal(t, c.wantText, reason)
 	}
+}
+
+// A standby closes the connection of a SCRAM user. That is no refusal, and no sign of another protocol either.
+func TestTroubleOfAClosedLogin(t *testing.T) {
+	login := sasl.Login{Mechanism: sasl.Scram256, Username: "u", Password: "p"}
+	kind, reason := trouble(login.Authenticate(true, func(q kmsg.Request) (kmsg.Response, error) {
+		if q.Key() == int16(kmsg.SASLHandshake) {
+			return &kmsg.SASLHandshakeResponse{}, nil
+		}
+		return nil, io.EOF
+	}))
+	assert.Equal(t, leaderless.Silent, kind)
+	assert.Contains(t, reason, "it may not have started or loaded its users")
 }
 
 // Nodes report the TLS or authorization problem that prevents them from voting.

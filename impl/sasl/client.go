@@ -32,6 +32,9 @@ func Supported(mechanism string) bool {
 // ErrFailed is wrapped by errors about a rejected mechanism or rejected credentials.
 var ErrFailed = errors.New("SASL authentication failed")
 
+// ErrClosed is wrapped, beside [io.EOF], if the server closes the connection during a SCRAM login. That is no rejection.
+var ErrClosed = errors.New("the node closed the connection")
+
 func failed(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrFailed, fmt.Sprintf(format, args...))
 }
@@ -84,7 +87,7 @@ func (l Login) Authenticate(offered bool, ask func(kmsg.Request) (kmsg.Response,
 	for done := false; err == nil && !done; {
 		r, err = ask(&kmsg.SASLAuthenticateRequest{SASLAuthBytes: token})
 		if errors.Is(err, io.EOF) && l.Mechanism != Plain { // see Server.Provisional
-			return fmt.Errorf("the node closed the connection (%w), as when it cannot verify %s: it may not have started or loaded its users; see its log", err, l)
+			return fmt.Errorf("%w (%w), as when it cannot verify %s: it may not have started or loaded its users; see its log", ErrClosed, err, l)
 		}
 		if err != nil {
 			return err
