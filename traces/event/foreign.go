@@ -8,8 +8,12 @@ import (
 	"regexp"
 )
 
-// jepsenJSON matches the first line of a list of objects, or an operation of Jepsen as an object.
-var jepsenJSON = regexp.MustCompile(`^\s*\[\s*\{?\s*$|^[\s[]*\{.*"type":\s*":?(?:invoke|info)"`)
+var (
+	// jsonList matches the first line of an indented list of objects.
+	jsonList = regexp.MustCompile(`^\s*\[\s*\{?\s*$`)
+	// jepsenJSON matches an operation of Jepsen as an object.
+	jepsenJSON = regexp.MustCompile(`^[\s[]*\{.*"type":\s*":?(?:invoke|info)"`)
+)
 
 // Foreign returns an error that names the tool if a line is from another tool's trace, and otherwise nil. The line
 // may have a logger's prefix.
@@ -17,8 +21,12 @@ func Foreign(line []byte) error {
 	if bytes.HasPrefix(bytes.TrimLeft(line, " \t[("), []byte("{:")) {
 		return errors.New("the file is in EDN, the format of Jepsen histories: use quorate history check")
 	}
+	const useEDN = "a Jepsen history in JSON, as elle-cli reads it: give quorate history check the history.edn of that test"
 	if jepsenJSON.Match(line) {
-		return errors.New("the file is a Jepsen history in JSON, as elle-cli reads it: give quorate history check the history.edn or history.txt of that test")
+		return errors.New("the file is " + useEDN)
+	}
+	if jsonList.Match(line) {
+		return errors.New("the file is a list: want one object on each line. It may be " + useEDN)
 	}
 	var etcd struct {
 		Event struct{ Name, NID string }

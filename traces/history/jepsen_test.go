@@ -192,5 +192,8 @@ func TestJepsenIgnoresNoMeaning(t *testing.T) {
 	for _, text := range []string{`[{"process":1,"type":"invoke","f":"read"}]`, "[\n  {\n", `{"type":"invoke","f":"read"}`} {
 		_, err := Read(strings.NewReader(text+"\n"), "f")
 		require.ErrorContains(t, err, "a Jepsen history in JSON", text)
+		require.NotContains(t, err.Error(), "history.txt", "that file lacks the field :key")
 	}
+	_, err := Read(strings.NewReader("[\n"), "f")
+	require.ErrorContains(t, err, "want one object on each line", "a list need not be Jepsen's")
 }
