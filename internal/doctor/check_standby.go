@@ -24,17 +24,23 @@ func (c *checker) standbys() {
 			continue
 		}
 		lasts := n.behind.File != "" || c.leaderless && n.answers || n.log != nil && c.sinceEnd(n.log.Start.At) >= patience
-		c.reportWait(n.id, diagnosis.Nodes(n.id), n.standby, lasts)
+		state := runsOutside
+		if !n.answers { // it may have been killed since its last line
+			state = " has not joined the quorum by the end of its log"
+		}
+		c.reportWait(n.id, diagnosis.Nodes(n.id)+state, n.standby, lasts)
 	}
 	for _, l := range c.live {
 		if l.standby != "" && c.nodeAt(l.Address) < 0 { // it has never joined
-			c.reportWait(-1, "the node at "+l.Address, evidence{File: l.Address, Text: l.standby}, false)
+			c.reportWait(-1, "the node at "+l.Address+runsOutside, evidence{File: l.Address, Text: l.standby}, false)
 		}
 	}
 }
 
-func (c *checker) reportWait(id int32, who string, why evidence, lasts bool) {
-	summary := who + " runs, but has not joined the quorum. It reports: " + abridge(why.Text)
+const runsOutside = " runs, but has not joined the quorum"
+
+func (c *checker) reportWait(id int32, state string, why evidence, lasts bool) {
+	summary := state + ". It reports: " + abridge(why.Text)
 	switch {
 	case strings.Contains(why.Text, "format this node"):
 		c.enter(diagnosis.NotFormatted, one(id))

@@ -50,6 +50,7 @@ func TestWaitingNodeIsNotDown(t *testing.T) {
 		r := examine(t, d)
 		expect(t, r, want, "voters-follow")
 		assert.Contains(t, r.Summary, why)
+		assert.NotContains(t, r.Summary, "runs", "it may have been killed since")
 
 		d.logs(2, 41, `level=INFO msg=started incarnation=2 listen=a:2`)
 		d.logs(2, 42, `level=INFO msg="is Follower" epoch=1 leader=1`)
