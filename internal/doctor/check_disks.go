@@ -35,6 +35,9 @@ func (c *checker) disksMatch() {
 			if s := c.errorBefore(n.id, list[0].evidence); s != nil && cause == diagnosis.FailedDirectory {
 				f.Summary, f.Evidence = f.Summary+", after "+abridge(s.Stated()), append(f.Evidence, s.Evidence())
 			}
+			if cause == diagnosis.DamagedFile {
+				f.Advice, f.Command = diagnosis.RepairPartition, diagnosis.DescribePartitions
+			}
 			if filepath.IsAbs(list[0].name) {
 				f.Fill("DIR", list[0].name)
 			}
@@ -46,6 +49,7 @@ func (c *checker) disksMatch() {
 			report(diagnosis.FailedDirectory, n.failedDirs, "%s has taken a log directory offline%s")
 		}
 		report(diagnosis.StrayPartition, n.strays, "%s has partitions that the metadata does not know, and sets them aside as stray%s")
+		report(diagnosis.DamagedFile, n.unidentified, "%s has partitions with a damaged partition.metadata%s")
 		report(diagnosis.LostPartition, n.lost, "%s has lost messages of partitions for which it counts as in sync%s")
 		report(diagnosis.LostPartition, n.damaged, "%s has damaged segments, whose messages consumers cannot read%s")
 		for _, l := range n.damagedFollowers {

@@ -193,5 +193,19 @@ func TestDamagedTopicIDIsNoStray(t *testing.T) {
 		d["d4/"+offsetsTopic+"-0/partition.metadata"] = "version: 0\ntopic_id: " + id
 		_, text := outcome(t, examine(t, d))
 		assert.Equal(t, isStray, strings.Contains(text, "as stray"), text)
+		assert.Equal(t, !isStray, strings.Contains(text, "node 4 has partitions with a damaged partition.metadata"), text)
+		assert.Equal(t, !isStray, strings.Contains(text, "not to the metadata log"), text)
 	}
+}
+
+func TestDamagedPartitionNeedsNoRecovery(t *testing.T) {
+	s := newScene("1, 2, 3")
+	s.at(50, 4, "ERROR There was an error in one of the threads during logs loading (kafka.log.LogManager)\n"+
+		"java.lang.IllegalArgumentException: Input string `5TBZSvdBQOWp` decoded as 9 bytes\n"+
+		"\tat org.apache.kafka.storage.internals.checkpoint.PartitionMetadataReadBuffer.read(PartitionMetadataReadBuffer.java:56)")
+	s.at(51, 4, "ERROR Encountered fatal fault: Error starting LogManager (org.apache.kafka.server.fault.ProcessTerminatingFaultHandler)")
+	r := s.examine(t)
+	expect(t, r, "damaged-file [4]", "")
+	assert.NotContains(t, r.Findings[0].Advice, "kraftd")
+	assert.NotContains(t, r.Findings[0].Command, "metadata check")
 }

@@ -154,7 +154,9 @@ func (c *cluster) surveyDirectories(files []bundle.File) error {
 	for _, d := range s.Stray {
 		for _, name := range d.Partitions {
 			if text, err := os.ReadFile(filepath.Join(d.Dir, name, "partition.metadata")); err == nil && len(text) > 0 && !topicIDLine.Match(text) {
-				continue // its topic is unknown, and the broker's log reports the damage
+				damage := evidence{File: filepath.Join(c.names[d.Dir], name, "partition.metadata"), Text: "it has no valid topic_id"}
+				c.node(d.Node).unidentified = append(c.node(d.Node).unidentified, located{name, damage})
+				continue
 			}
 			c.node(d.Node).strays = append(c.node(d.Node).strays, located{name, evidence{File: c.names[d.Dir], Text: name + " is not assigned to this broker in " + c.names[s.Source]}})
 		}

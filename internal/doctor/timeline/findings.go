@@ -280,6 +280,9 @@ func (d *diagnoser) namedCauses() {
 			if !diagnosis.IsConsequence(s.Stated()) { // it names the directory, the ids or the limit
 				f.Summary += ": " + s.Stated()
 			}
+			if cause == diagnosis.DamagedFile && strings.Contains(text, "during logs loading") { // of a broker's partitions
+				f.Advice, f.Command = diagnosis.RepairPartition, diagnosis.DescribePartitions
+			}
 		case diagnosis.LostRecords:
 			f.Blame() // the node that reports it has the records
 			if strings.Contains(text, "inconsistent with current leader") {
