@@ -172,6 +172,24 @@ func TestNodesOfOneClusterAreCheckedTogether(t *testing.T) {
 	}
 }
 
+// The same loss, but old recordings lie in directories of their own. They could be of another test, so neither run is accepted.
+func TestOldRecordingsInOtherDirectories(t *testing.T) {
+	before, after := load(t, rotating, event.BinaryExt, false), load(t, sameIDs, event.BinaryExt, false)
+	hosts := func() layout { return layout{}.place(before, "h%d/traces", 1).place(after, "h%d/traces", 2, 3) }
+	for name, files := range map[string]layout{
+		"one beside the new one": hosts().place(before, "h%d/saved", 2),
+		"all below the new ones": hosts().place(before, "h%d/traces/old", 2, 3),
+	} {
+		got, err := checkAll(files.write(t))
+		require.NoError(t, err, name)
+		require.Equal(t, []traces.Verdict{traces.Undecided, traces.Undecided}, verdicts(got), name)
+		assert.Contains(t, got[0].Traces.Stats.LeftOutText(), "name their files", name)
+	}
+	got, err := checkAll(layout{}.place(before, "a", 1, 2, 3).place(after, "b", 2, 3).write(t))
+	require.NoError(t, err)
+	assert.Equal(t, []traces.Verdict{traces.Accepted, traces.Accepted}, verdicts(got), "a test without a voter, beside a complete one")
+}
+
 // savedAs returns the files of a node under other names.
 func savedAs(prefix string, r *recording, node int) layout {
 	return layout{}.place(r, ".", node).each(func(i int, _ string, b []byte) (string, []byte) { return fmt.Sprint(prefix, i), b })

@@ -260,8 +260,33 @@ func completes(a, b *group) bool {
 		return true
 	}
 	// A node is in both. Unless its two recordings lie side by side, they are more likely to be of two tests.
+	return intersect(a.homes, b.homes) && recordsAgain(a, b)
+}
+
+// recordsAgain reports whether two groups have one cluster id, and neither is an edited copy of the other.
+func recordsAgain(a, b *group) bool {
 	isCopy := a.known().rewrites(b.known()) || a.conflict(b) != nil
-	return intersect(a.homes, b.homes) && intersect(a.facts.clusters, b.facts.clusters) && !isCopy
+	return intersect(a.facts.clusters, b.facts.clusters) && !isCopy
+}
+
+// mayComplete reports whether two groups with a common node may be one run whose old recordings were moved aside: each has a
+// voter that the other lacks, or one has, and their directories are nested.
+func mayComplete(a, b *group) bool {
+	aLacks, bLacks := a.lacksNodeOf(b), b.lacksNodeOf(a)
+	isNested := a.liesIn(b) || b.liesIn(a)
+	return (aLacks && bLacks || (aLacks || bLacks) && isNested) && recordsAgain(a, b)
+}
+
+// liesIn reports whether a directory of g is below one of o.
+func (g *group) liesIn(o *group) bool {
+	for home := range g.homes {
+		for dir := range ancestors(home) {
+			if dir != home && dir != namedFiles && o.homes[dir] {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // lacksNodeOf reports whether o has the recording of a voter of g, and g has none.
@@ -309,14 +334,19 @@ func groupRuns(sources []*source) []*group {
 		p[0].root().noteVariant(p[1].root())
 		p[1].root().noteVariant(p[0].root())
 	}
-	for _, p := range pairsOf(groups, undecidable) {
+	withholdVerdicts(pairsOf(groups, undecidable), "it has other nodes at the same offsets, but no time or process in common with this run")
+	withholdVerdicts(pairsOf(groups, mayComplete), "it may be this cluster before or after some nodes began new recordings")
+	return slices.DeleteFunc(groups, func(g *group) bool { return g.joined != nil })
+}
+
+// withholdVerdicts lists each group of a pair as left out of the other.
+func withholdVerdicts(pairs []pair, doubt string) {
+	for _, p := range pairs {
 		for i, g := range p {
-			why := "it has other nodes at the same offsets, but no time or process in common with this run: " +
-				"check them separately, or name their files to compare them"
+			why := doubt + ": check them separately, or name their files to compare them"
 			g.notes = append(g.notes, Omission{File: p[1-i].home, Why: why, Unread: true})
 		}
 	}
-	return slices.DeleteFunc(groups, func(g *group) bool { return g.joined != nil })
 }
 
 // undecidable reports whether two groups with different voters may be one cluster, and have something to compare.
