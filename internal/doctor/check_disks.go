@@ -36,7 +36,7 @@ func (c *checker) disksMatch() {
 				f.Summary, f.Evidence = f.Summary+", after "+abridge(s.Stated()), append(f.Evidence, s.Evidence())
 			}
 			if cause == diagnosis.DamagedFile {
-				f.Advice, f.Command = diagnosis.RepairPartition, diagnosis.DescribePartitions
+				f.AdviseOnPartition()
 			}
 			if filepath.IsAbs(list[0].name) {
 				f.Fill("DIR", list[0].name)

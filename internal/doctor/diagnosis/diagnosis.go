@@ -82,12 +82,12 @@ const (
 		"If the other voters have intact copies and a leader, `kraftd recover` prints a plan to repair this copy from one of theirs. Otherwise it prints a plan to rebuild the quorum (docs/recovery.md)."
 )
 
-// RepairPartition and DescribePartitions are the advice and the command for a [DamagedFile] in a broker's partition.
-const (
-	RepairPartition = "The file belongs to a partition, and not to the metadata log. Delete nothing yet. If another broker leads that partition, " +
+// AdviseOnPartition replaces the advice and the command of a [DamagedFile] by those for a file of a broker's partition.
+func (f *Finding) AdviseOnPartition() {
+	f.Advice = "The file belongs to a partition, and not to the metadata log. Delete nothing yet. If another broker leads that partition, " +
 		"stop this one and move the partition's directory out of its log directory: it then fetches the messages again. Otherwise restore the file from a backup."
-	DescribePartitions = "kafka-topics.sh --bootstrap-server HOST:PORT --describe --unavailable-partitions"
-)
+	f.Command = "kafka-topics.sh --bootstrap-server HOST:PORT --describe --unavailable-partitions"
+}
 
 type entry struct {
 	cause Cause

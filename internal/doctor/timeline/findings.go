@@ -281,7 +281,7 @@ func (d *diagnoser) namedCauses() {
 				f.Summary += ": " + s.Stated()
 			}
 			if cause == diagnosis.DamagedFile && strings.Contains(text, "during logs loading") { // of a broker's partitions
-				f.Advice, f.Command = diagnosis.RepairPartition, diagnosis.DescribePartitions
+				f.AdviseOnPartition()
 			}
 		case diagnosis.LostRecords:
 			f.Blame() // the node that reports it has the records
