@@ -60,19 +60,19 @@ func (r *rollback) before(b node.Batch, machine *session.Machine) {
 	if r.hasOpened.Load() {
 		return
 	}
-	r.first.Store(save(machine))
+	r.first.Store(captureFirst(machine))
 	if r.hasOpened.Load() { // forget may have run meanwhile
 		r.first.Store(nil)
 	}
 }
 
-// save tries a few times. A machine without snapshots may still join, so it then gives up.
-func save(machine *session.Machine) *savedState {
+// captureFirst tries a few times. A machine without snapshots may still join, so it then gives up.
+func captureFirst(machine *session.Machine) *savedState {
 	var err error
 	for _, pause := range []time.Duration{0, 10 * time.Millisecond, 100 * time.Millisecond} {
 		time.Sleep(pause)
 		var snapshot bytes.Buffer
-		if err = recovering(func() error { return machine.Save(&snapshot) }); err == nil {
+		if err = recovering(func() error { return machine.WriteState(&snapshot) }); err == nil {
 			return &savedState{snapshot: snapshot.Bytes()}
 		}
 	}

@@ -223,8 +223,8 @@ func (t *table) loadPart(record []byte, data io.Writer) error {
 	return errFormat
 }
 
-// Save writes a snapshot of only the wrapped machine.
-func (m *Machine) Save(w io.Writer) error {
+// WriteState writes a snapshot of only the wrapped machine.
+func (m *Machine) WriteState(w io.Writer) error {
 	_, write, err := m.Export()
 	if err != nil {
 		return err
