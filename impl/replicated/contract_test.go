@@ -197,7 +197,7 @@ func TestOpenWaitsForTheMachineOfAFailedOpen(t *testing.T) {
 // byValue is a machine that == cannot compare.
 type byValue struct {
 	*faulty
-	names []string
+	_ []string
 }
 
 // The user may give the same storage to the next Open, in a machine that looks new.
