@@ -35,7 +35,7 @@ wrappers: ## Test the modules that wrap cloud stores, bbolt and the peers of ben
 	@$(call in_modules,$(WRAPPERS)) env $(TEST) $(TESTFLAGS) ./...
 
 # Slow tests honour -short; check-deep runs them too. .ci/run replaces RACE, to compile the tests in advance.
-RACE = $(TEST) -race -short $(TESTFLAGS)
+RACE = $(TEST) -race -short -exec "$(call script,race-exec)" $(TESTFLAGS)
 race: export TESTLEVEL ?= merge
 race: ## Test the concurrent packages of every module with the race detector (PACKAGES selects some)
 	@$(call script,race) '$(if $(PACKAGES),./,$(TESTED))' '$(or $(PACKAGES),./...)' $(RACE)
