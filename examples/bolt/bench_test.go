@@ -25,7 +25,7 @@ const (
 )
 
 // BenchmarkSlowTransactions measures the rate of writers at a leader, when each transaction of the store takes 50 ms longer.
-// hashicorp/raft has its log and its network in memory, which favours it.
+// hashicorp/raft has its log and its network in memory.
 func BenchmarkSlowTransactions(b *testing.B) {
 	b.Run("quorate", func(b *testing.B) { measure(b, startQuorate(b)) })
 	b.Run("hashicorp", func(b *testing.B) { measure(b, startHashicorp(b, raft.DefaultConfig().MaxAppendEntries)) })
