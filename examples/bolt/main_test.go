@@ -80,7 +80,7 @@ func (p *process) do(method, path, body string) (result string) {
 	return result
 }
 
-// grow writes enough for bbolt to map its file anew, and for the log to be trimmed.
+// grow writes so much that bbolt remaps its file, and the nodes trim their logs.
 func (p *process) grow(prefix string) {
 	for i := range 8 {
 		require.Equal(p.t, "200", p.do("PUT", fmt.Sprint("/keys/", prefix, i), strings.Repeat("x", 64<<10)))

@@ -35,7 +35,7 @@ type Registration struct {
 	AwaitsBroker bool `json:"awaitsBroker,omitempty"`
 	// NeedsRecovery reports whether only kraftd recover can remove a blocking registration, if its node never returns.
 	NeedsRecovery bool `json:"needsRecovery,omitempty"`
-	// Remedy says how to end the block.
+	// Remedy says what an operator must do so that the node no longer blocks the upgrade.
 	Remedy string `json:"remedy,omitempty"`
 }
 

@@ -12,8 +12,8 @@ import (
 //
 // A directory with one unbroken sequence of files for each node stays together. Beyond that, files are joined if they
 // continue or repeat each other, or have exchanged a message. The nearest in the tree are joined first, and none that
-// contradict each other. What remains is joined if it adds other nodes of the same cluster at the same time, new
-// disks of some nodes, or a node that the other files name but lack.
+// contradict each other. The remaining groups are joined if one adds to another: other nodes of the same cluster
+// at the same time, new disks of some nodes, or a node that the other's files name but lack.
 
 // group is some files of one run.
 type group struct {
