@@ -93,7 +93,7 @@ func unpack(t *testing.T, name string) (dir string) {
 }
 
 // The archive has checkpoints that 0.9 wrote after eight levels. The first four models then merged their flushes in spite of
-// a crash. The last has not changed, but its specification has a new property and more history.
+// a crash. The fifth has not changed, but its specification has a new property and more history. The last forgot refusals.
 func TestCheckpointKeepsItsFlushes(t *testing.T) {
 	root := unpack(t, "testdata/checkpoints-c06fe51c.zip")
 	for _, c := range []struct {
@@ -108,6 +108,7 @@ func TestCheckpointKeepsItsFlushes(t *testing.T) {
 		{"users-repeat", "", 0, 13_832, kraft.UnmergedFlushes},
 		{"timers-prevote", "", 0, 52_212, kraft.UnmergedFlushes},
 		{"timers-failover", "", 0, 14_009, ""},
+		{"creation-reformatted", "", 0, 9_147, "a founder's refusal is now final"},
 	} {
 		t.Run(c.model, func(t *testing.T) {
 			model, err := gate.Find(Specifications, c.model)

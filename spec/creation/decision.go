@@ -52,6 +52,8 @@ type Survey struct {
 	// HasRun is set if the node's process has run a replica. LeftoverVote is set if the directory has only a vote, which a
 	// replica has stored after the directory was emptied.
 	HasRun, LeftoverVote bool
+	// WasRefused is set if a process has been refused as a founder on this directory.
+	WasRefused bool
 }
 
 // Rules enables mistakes in the protocol.
@@ -60,7 +62,7 @@ type Rules struct {
 	// These concern a node that knows of an earlier cluster.
 	ForgetsRun, IgnoresVote, AlwaysAgrees, VoteBlocksJoin bool
 	// These concern a node that was formatted by hand.
-	LeadsUnasked, ComparesOnlyDirectories bool
+	LeadsUnasked, ComparesOnlyDirectories, ForgetsRefusal bool
 }
 
 // remembers reports whether a node knows that a cluster has existed. Its volumes may only be unmounted.

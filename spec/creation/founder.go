@@ -4,6 +4,7 @@ import "slices"
 
 // A script may format a new disk as the only voter, as it did the first one. That node would lead with an empty log, and the
 // other voters would follow its node id. So an only voter without records or floor first asks the nodes that it lists.
+// It stores a refusal, because a service manager restarts it until its peers happen to be silent.
 
 // Listing is how the voter set of a running node lists the node that asks.
 type Listing uint8
@@ -19,6 +20,9 @@ const (
 // MayLead reports whether an only voter without records may start. Silence is no objection, since the first voter of a new
 // quorum usually starts alone.
 func (r *Rules) MayLead(s *Survey) bool {
+	if s.WasRefused && !r.ForgetsRefusal {
+		return false
+	}
 	objects := func(a Answer) bool {
 		return a.Listing == OtherDirectory || a.Listing == AmongVoters && !r.ComparesOnlyDirectories
 	}
@@ -41,4 +45,4 @@ func (s *State) reachedHolder(i int) bool {
 	return slices.ContainsFunc(s.Nodes[i].Round[:], func(a Answer) bool { return a.Listing != Unlisted })
 }
 
-func (d Disk) isStandalone() bool { return d == Standalone || d == StandaloneSameID }
+func (d Disk) isStandalone() bool { return d == Standalone || d == StandaloneSameID || d == Refused }

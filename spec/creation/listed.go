@@ -20,6 +20,8 @@ type Model struct {
 	Emptied, Reformatted bool
 	// Unformatted lets static voters start on empty directories.
 	Unformatted bool
+	// isSuperseded selects the model of 0.9, in which a refusal leaves the directory unchanged.
+	isSuperseded bool
 }
 
 func (m *Model) constants() string {
@@ -27,7 +29,20 @@ func (m *Model) constants() string {
 	if m.Emptied || m.Reformatted || m.Unformatted { // the checkpoints of the other models have the shorter text
 		text += fmt.Sprintf(", emptied %t, reformatted %t, unformatted %t", m.Emptied, m.Reformatted, m.Unformatted)
 	}
+	if m.Reformatted && !m.isSuperseded {
+		text += ", refusals are stored"
+	}
 	return text
+}
+
+// superseded returns a model as 0.9 defined it, for its checkpoints, or nil if it has not changed.
+func superseded(m *Model) (*Model, string) {
+	if !m.Reformatted {
+		return nil, ""
+	}
+	former := *m
+	former.isSuperseded = true
+	return &former, "a founder's refusal is now final"
 }
 
 // Module lists the models and mutations of creating a cluster.
@@ -46,8 +61,9 @@ var listing = module.Listing[Model, Rules]{
 		module.Switch("static", func(m *Model) *bool { return &m.Static }),
 		module.Switch("misconfigured", func(m *Model) *bool { return &m.Misconfigured }),
 	},
-	Check: func(*Model) error { return nil },
-	New:   func(m *Model, r *Rules, _ module.Drop) module.Subject { return module.Stepped[State](&machine{m, r}) },
+	Superseded: superseded,
+	Check:      func(*Model) error { return nil },
+	New:        func(m *Model, r *Rules, _ module.Drop) module.Subject { return module.Stepped[State](&machine{m, r}) },
 }
 
 var models = []Model{

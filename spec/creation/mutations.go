@@ -39,4 +39,7 @@ var mutations = []module.Mutated[Rules]{
 	module.Bug("second-founder-same-id", "only another directory id refuses a founder", "",
 		"The script names the directory id, so the new disk has that of the lost one.",
 		"creation-reformatted", "NoSecondFounder", 3, func(r *Rules) { r.ComparesOnlyDirectories = true }),
+	module.Bug("refused-founder-leads", "a refused founder asks again at each start", "kraftd 0.9",
+		"A service manager restarts the node until no peer answers it.",
+		"creation-reformatted", "RefusalIsFinal", 4, func(r *Rules) { r.ForgetsRefusal = true }),
 }

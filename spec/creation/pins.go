@@ -13,7 +13,7 @@ var pins = map[string]module.Pin{
 	"creation-static-lists":  {Distinct: 37728, Depth: 23},
 	"creation-emptied":       {Distinct: 119431, Depth: 25},
 	"creation-unformatted":   {Distinct: 255, Depth: 9},
-	"creation-reformatted":   {Distinct: 9147, Depth: 19},
+	"creation-reformatted":   {Distinct: 10721, Depth: 19},
 	"creation-faults":        {Distinct: 165504, Depth: 34},
 	"creation-static-faults": {Distinct: 1897138, Depth: 44},
 }

@@ -21,6 +21,7 @@ const (
 	InCluster             // it has a vote or a record
 	Standalone            // formatted by hand as the only voter, with a new directory id
 	StandaloneSameID      // the same, with the id of the lost directory
+	Refused               // either of those, after a refusal
 )
 
 // Node is one node. Bit i of a set of nodes stands for node i.
@@ -59,6 +60,7 @@ const (
 	EmptyNodeCanJoin
 	NoSecondFounder
 	LeadsUnnoticed
+	RefusalIsFinal
 )
 
 // Properties lists the safety and reachability properties.
@@ -73,6 +75,8 @@ var Properties = []contract.Property{
 	{Name: "NoSecondFounder", Kind: contract.Always, Subject: "Reformat",
 		Doc: "a node that was formatted again as the only voter does not lead if a voter of its cluster has answered"},
 	{Name: "LeadsUnnoticed", Kind: contract.Sometimes, Doc: "such a node leads beside its cluster, none of which has answered"},
+	{Name: "RefusalIsFinal", Kind: contract.Always, Added: true, Subject: "Refuse",
+		Doc: "a directory on which a founder was refused never leads a second cluster beside the first"},
 }
 
 const (
@@ -162,6 +166,7 @@ func (s *State) answer(i int) Answer {
 func (m *machine) survey(s *State, i int) *Survey {
 	n, survey := &s.Nodes[i], &Survey{Self: s.process(i), Static: m.model.Static}
 	survey.HasRun, survey.LeftoverVote = n.HasRun, n.LeftoverVote
+	survey.WasRefused = n.Disk == Refused
 	for j := range numNodes {
 		switch {
 		case j == i:
@@ -280,9 +285,13 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), _ func(contract
 			m.start(&t, i)
 			n.Origin = 0 // no list was agreed, so OneCluster does not apply
 			violated, reached = NoSecondFounder.If(s.reachedHolder(i)), LeadsUnnoticed.If(s.forgets(i))
+			violated |= RefusalIsFinal.If(was.Disk == Refused && s.forgets(i))
 			step(i, actionLead, 0)
-		} else if was.Disk.isStandalone() { // it exits, and its next process asks again
+		} else if was.Disk.isStandalone() { // it exits, and is started again
 			n.Round = [numNodes]Answer{}
+			if !m.model.isSuperseded {
+				n.Disk = Refused
+			}
 			step(i, actionRefuse, 0)
 		}
 		if was.Disk == Blank && m.rules.MayJoin(survey) {
@@ -373,6 +382,7 @@ func (m *machine) Describe(s *State) []contract.Field {
 		disk := [...]string{
 			"empty", "formatted as a voter", "formatted as an observer", fmt.Sprint("holds cluster ", n.Cluster),
 			"formatted as the only voter", "formatted as the only voter, with its former directory id",
+			"formatted as the only voter, and refused",
 		}
 		fields.Add(name+" disk", disk[n.Disk], true)
 		fields.Add(name+" process", "has run", n.HasRun)

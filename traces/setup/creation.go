@@ -84,7 +84,7 @@ func decide(c *event.Creation) (founders []int32, why string) {
 	}
 	number := func(process uint64) creation.Process { return creation.Process(slices.Index(processes, process)) }
 	survey := &creation.Survey{Self: number(c.Process), Static: c.Static, Answers: make([]creation.Answer, len(c.Answers))}
-	survey.HasRun, survey.LeftoverVote = c.HasRun, c.LeftoverVote
+	survey.HasRun, survey.LeftoverVote, survey.WasRefused = c.HasRun, c.LeftoverVote, c.WasRefused
 	for i, a := range c.Answers {
 		switch to := &survey.Answers[i]; {
 		case a.Running:
@@ -121,6 +121,9 @@ func decide(c *event.Creation) (founders []int32, why string) {
 		why = "the node votes on an empty directory, but it is no static voter, its process has run, or it has a leftover vote"
 	case c.Action == event.Lead && !rules.MayLead(survey):
 		why = "the node leads without records, but a peer knows an earlier disk of it as a voter"
+		if c.WasRefused {
+			why = "the node leads without records, but it has been refused on this directory"
+		}
 	case c.Action == event.Refuse && rules.MayLead(survey):
 		why = "the node is refused as a second founder, but no peer objects"
 	case !slices.Contains([]string{event.Create, event.Join, event.VoteUnformatted, event.Lead, event.Refuse}, c.Action):

@@ -52,6 +52,8 @@ func TestEditedCreation(t *testing.T) {
 		"a second founder":       {listed(event.Lead, event.OtherDirectory), "an earlier disk"},
 		"one with the same id":   {listed(event.Lead, event.AmongVoters), "an earlier disk"},
 		"a founder of others":    {func(r *recording) { r.Action, r.voters[0].ID = event.Lead, 2 }, "lead alone"},
+		"a refused founder":      {func(r *recording) { r.Action, r.WasRefused = event.Lead, true }, "has been refused"},
+		"a stored refusal":       {func(r *recording) { r.Action, r.WasRefused = event.Refuse, true }, "starts its replica"},
 		"a needless refusal":     {listed(event.Refuse, ""), "no peer objects"},
 		"an ignored refusal":     {listed(event.Refuse, event.OtherDirectory), "starts its replica"},
 	} {

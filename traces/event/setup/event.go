@@ -180,6 +180,8 @@ type Creation struct {
 	// HasRun is set if the process has run a replica, and LeftoverVote if the directory has only a vote.
 	HasRun       bool `json:"hasRun,omitempty"`
 	LeftoverVote bool `json:"leftoverVote,omitempty"`
+	// WasRefused, for Lead and Refuse, is set if the directory has the refusal of an earlier process.
+	WasRefused bool `json:"wasRefused,omitempty"`
 }
 
 // Answer is what a node has answered about itself. It is the zero value if the node has not answered.
