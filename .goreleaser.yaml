@@ -36,6 +36,7 @@ archives:
       - README.md
       - {src: out/manual/*, dst: manual}
       - {src: packaging/kraftd.service, dst: kraftd.service}
+      - {src: packaging/protect-mount-point, dst: protect-mount-point}
 
 checksum:
   name_template: checksums.txt
@@ -70,6 +71,7 @@ nfpms:
       - {src: out/manual/kraftd.zsh, dst: /usr/share/zsh/vendor-completions/_kraftd}
       - {src: out/manual/kraftd.fish, dst: /usr/share/fish/vendor_completions.d/kraftd.fish}
       - {src: packaging/kraftd.service, dst: /usr/lib/systemd/system/kraftd.service}
+      - {src: packaging/protect-mount-point, dst: /usr/lib/kraftd/protect-mount-point, file_info: {mode: 0755}}
       - {dst: /etc/kraftd, type: dir, file_info: {owner: root, group: kraftd, mode: 0750}} # it holds TLS keys
       - {dst: /var/lib/kraftd, type: dir, file_info: {owner: kraftd, group: kraftd, mode: 0750}}
     scripts:

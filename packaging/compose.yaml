@@ -6,6 +6,9 @@
 #
 # Run the last command as soon as the cluster exists. A container keeps FORMAT when it restarts, so controllers that
 # all lack their volumes would create a second, empty cluster.
+#
+# The quorum is static, so a controller on a new volume votes at once. docs/containers.md has the steps to replace one.
+# Unless this is only a trial, replace CLUSTER_ID below by the output of `kraftd random-uuid` before the first start.
 name: kraftd
 
 x-cluster: &cluster

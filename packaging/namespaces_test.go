@@ -67,7 +67,7 @@ func inNamespaces(t *testing.T, withReleased bool, moreTools ...string) bool {
 	require.NoError(t, err)
 	defer os.RemoveAll(dir)
 	run(t, "cp", os.Args[0], dir+"/test")
-	run(t, "cp", "-r", "chart", "monitoring", dir)
+	run(t, "cp", "-r", "chart", "monitoring", "../docs/containers.md", dir)
 	buildImage(t, dir, "pause", dir, write(t, dir, "pause.go", pauseProgram))
 	buildImage(t, dir, "current", "..", "./cmd/kraftd")
 	if withReleased {

@@ -41,7 +41,7 @@ cd "$work/download"
 cp "$root"/out/dist/quorate_*_linux_"$(go env GOARCH)".tar.gz .
 documented 'From archives and packages'
 mv quorate_*/ "$work/archive"
-ls "$work"/archive/{tracegen,registry,kraftd.service,manual/quorate.1} >/dev/null
+ls "$work"/archive/{tracegen,registry,kraftd.service,protect-mount-point,manual/quorate.1} >/dev/null
 job 'the archive' "$work/archive"
 if command -v dpkg >/dev/null; then
   for deb in "$root"/out/dist/*.deb; do

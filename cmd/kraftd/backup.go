@@ -27,7 +27,7 @@ Exit codes: 0 the backup is intact, 1 it is damaged or was not made, 2 invalid u
 			return backup(file, out, verify, cmd.OutOrStdout())
 		},
 	}
-	cmd.Flags().StringVar(&file, "config", "", "the node's configuration `FILE`")
+	cmd.Flags().StringVar(&file, "config", "", "the node's configuration `FILE` (default: the KAFKA_ variables)")
 	cmd.Flags().StringVar(&out, "out", "", "the `DIR` for the backup, which must be new or empty")
 	cmd.Flags().StringVar(&verify, "verify", "", "check every record of the backup in this `DIR`")
 	return cmd

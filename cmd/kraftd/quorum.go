@@ -86,7 +86,7 @@ func (f *quorumFlags) connect() (*quorumClient, error) {
 		}
 		c.addrs = append(c.addrs, strings.TrimSpace(addr))
 	}
-	settings, err := f.settings()
+	settings, err := clientSettings(f.file)
 	if err != nil {
 		return nil, err
 	}
@@ -94,11 +94,12 @@ func (f *quorumFlags) connect() (*quorumClient, error) {
 	return c, err
 }
 
-func (f *quorumFlags) settings() (*config.Client, error) {
-	if f.file == "" {
+// clientSettings reads the security settings from a file or, without one, from the environment.
+func clientSettings(file string) (*config.Client, error) {
+	if file == "" {
 		return config.EnvironmentClient(os.Environ())
 	}
-	return config.LoadClient(f.file)
+	return config.LoadClient(file)
 }
 
 // change sends a request to the leader, and resends it to the new leader if leadership changes.

@@ -53,7 +53,7 @@ Exit codes: 0 planned or done, 1 refused or failed, 2 invalid usage.`,
 		RunE: func(cmd *cobra.Command, args []string) error { return f.run(args, cmd.OutOrStdout()) },
 	}
 	cmdline.Group(cmd, "Flags", func(s *pflag.FlagSet) {
-		s.StringVar(&f.file, "config", "", "the controller's configuration `FILE`")
+		s.StringVar(&f.file, "config", "", "the controller's configuration `FILE` (default: the KAFKA_ variables)")
 		s.BoolVar(&f.dryRun, "dry-run", true, "only print the plan; use --dry-run=false to execute it")
 		s.BoolVar(&f.AcceptLoss, "accept-loss", false, "proceed even if the plan loses records")
 		s.BoolVar(&f.undo, "undo", false, "restore the log that the last recovery replaced")
@@ -100,7 +100,7 @@ func (f *recoverFlags) run(args []string, stdout io.Writer) error {
 		return err
 	}
 	if !c.Controller {
-		return usagef("%s is a broker's configuration: recover a controller, and pass the broker's directory with -from", f.file)
+		return usagef("%s is a broker's configuration: recover a controller, and pass the broker's directory with -from", c.File)
 	}
 	if err := checkTarget(c, o.From, f.dryRun); err != nil {
 		return err
@@ -147,12 +147,9 @@ func (f *recoverFlags) run(args []string, stdout io.Writer) error {
 
 // loadNode returns the parts of a node's configuration that package recovery reads.
 func loadNode(file string) (*config.Config, node.Config, error) {
-	if file == "" {
-		return nil, node.Config{}, usagef("-config is required")
-	}
-	c, err := config.LoadStorage(file)
+	c, err := loadStorage(file)
 	if err != nil {
-		return nil, node.Config{}, usagef("%w", err)
+		return nil, node.Config{}, err
 	}
 	cfg := node.Config{ID: core.ReplicaID(c.NodeID), Dir: c.MetadataLogDir, Trace: c.Quorate.TraceFile}
 	cfg.Log.SegmentBytes = c.Log.SegmentBytes
@@ -168,6 +165,18 @@ func loadNode(file string) (*config.Config, node.Config, error) {
 	return c, cfg, nil
 }
 
+// loadStorage reads a file, of which only the keys about storage must be valid, or else the variables of a container.
+func loadStorage(file string) (*config.Config, error) {
+	if file == "" {
+		return loadConfig(file)
+	}
+	c, err := config.LoadStorage(file)
+	if err != nil {
+		return nil, usagef("%w", err)
+	}
+	return c, nil
+}
+
 // checkTarget refuses a directory on which the node could not start after the recovery.
 func checkTarget(c *config.Config, from []string, dryRun bool) error {
 	second, _ := metaprops.Replacement(fs.OS{}, c.MetadataLogDir, func(string) bool { return true })
@@ -181,8 +190,12 @@ func checkTarget(c *config.Config, from []string, dryRun bool) error {
 		if len(c.Voters) > 0 {
 			mode = ""
 		}
-		return fmt.Errorf("%s is not formatted: check that the right volume is mounted, and if it is new, run kraftd format -config %s -cluster-id %s -ignore-formatted%s",
-			c.MetadataLogDir, shellWord(c.File), cluster, mode)
+		command := "kraftd format"
+		if c.File != config.Environment {
+			command += " -config " + shellWord(c.File)
+		}
+		return fmt.Errorf("%s is not formatted: check that the right volume is mounted, and if it is new, run %s -cluster-id %s -ignore-formatted%s",
+			c.MetadataLogDir, command, cluster, mode)
 	}
 	if info, err := os.Stat(c.MetadataLogDir); err == nil && !dryRun && os.Geteuid() == 0 {
 		if owner := info.Sys().(*syscall.Stat_t).Uid; owner != 0 {

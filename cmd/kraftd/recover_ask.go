@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"net"
 	"slices"
@@ -20,7 +21,7 @@ const askTimeout = 3 * time.Second
 // askVoters returns a function that queries a controller with the security settings of a node's configuration.
 func askVoters(file string, ignored []string) func(addr string) recovery.Answer {
 	var dialer client.Dialer
-	settings, unusable := config.LoadClient(file)
+	settings, unusable := clientSettings(file)
 	if unusable == nil {
 		dialer, unusable = client.NewDialer(settings)
 	}
@@ -36,7 +37,7 @@ func askVoters(file string, ignored []string) func(addr string) recovery.Answer 
 		conn.Close()
 		a := recovery.Answer{Running: true}
 		if unusable != nil {
-			err = fmt.Errorf("was not asked, because the security settings in %s cannot be used", file)
+			err = fmt.Errorf("was not asked, because the security settings in %s cannot be used", cmp.Or(file, config.Environment))
 		} else {
 			err = askVoter(dialer, addr, &a)
 		}

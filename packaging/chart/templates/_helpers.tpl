@@ -85,7 +85,7 @@ KAFKA_{{ $key | replace "_" "__" | replace "-" "___" | replace "." "_" | upper }
 {{- end }}
 {{- end }}
 
-{{/* Shared by the controllers and the scale-down job: the pod, the container, its variables and its mounts. */}}
+{{/* Shared by all pods: the pod, which ends with its volumes, the container, its variables and its mounts. */}}
 {{- define "kraftd.pod" -}}
 automountServiceAccountToken: false
 enableServiceLinks: false # a service named kafka would add KAFKA_ variables
