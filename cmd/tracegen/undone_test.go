@@ -22,7 +22,7 @@ var undoneSeeds = flag.Int("undone", 300, "the most `seeds` that TestUndoneFixes
 func TestUndoneFixes(t *testing.T) {
 	testlevel.RequireUnlessSet(t, testlevel.Release, "undone")
 	var fixes []planted.Fault
-	for _, file := range []string{"undone-fixes.json", "write-fixes.json", "library-fixes.json"} {
+	for _, file := range []string{"undone-fixes.json", "write-fixes.json", "library-fixes.json", "identity-fixes.json"} {
 		fixes = append(fixes, planted.Read(t, "testdata/"+file)...)
 	}
 	for _, f := range fixes {

@@ -303,6 +303,9 @@ type Message struct {
 	// MaxWait is used in Fetch requests, and MaxBytes in Fetch and FetchSnapshot requests.
 	MaxWait  Ticks
 	MaxBytes int32
+	// LastChecksum, in a Fetch request, is the checksum of the sender's batch that ends at Offset, or 0. Nodes compare it
+	// before the core gets the request. The core neither sets nor reads it.
+	LastChecksum uint32
 	// Diverging is the diverging epoch in a Fetch response, or NoEpochEnd if the logs do not diverge.
 	Diverging EpochEnd
 	// InBatch is the number of records between the start of a batch in the receiver's log and the offset

@@ -50,7 +50,8 @@ func checkOlder(fsys fs.FS, dir string) error {
 }
 
 // checkRecovery returns an error if recovery would discard committed records, or rely on a damaged
-// snapshot. It runs before anything is changed. l is the log without its torn tail. willLoad is that of [Config].
+// snapshot. It runs before anything is changed. l is the log without its torn tail. willLoad is set if the caller
+// loads the latest snapshot next, which verifies it.
 func checkRecovery(fsys fs.FS, dir string, l *log.Log, committed int64, willLoad bool) error {
 	ids, err := snapshot.List(fsys, dir)
 	if err != nil {
@@ -83,7 +84,11 @@ func checkRecovery(fsys fs.FS, dir string, l *log.Log, committed int64, willLoad
 			return err
 		}
 	}
-	replacesRecords := !contains(l, latest) && latest.End != start || start > 0 && first.End > start
+	// A snapshot must be verified before the records that it replaces are deleted. For example, a log of the offsets 10 to 50
+	// is emptied for a snapshot at 80, whose installation was interrupted. If its first snapshot is at 30, it is trimmed to there.
+	emptiesLog := !contains(l, latest) && latest.End != start
+	trimsLog := start > 0 && first.End > start
+	replacesRecords := emptiesLog || trimsLog
 	if willLoad && latest.End > 0 && !replacesRecords {
 		return nil
 	}

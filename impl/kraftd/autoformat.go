@@ -125,7 +125,7 @@ func (p *program) formatWithPeers(ctx context.Context, past supervisor.Past, for
 		}
 	case past.HadCluster(): // it is not one of the first controllers
 	case !d.Creates() && d.Listed && creation.MayCreate:
-		return createMarker(p.host().FS, p.node.Dir, expectedVoterFile)
+		return supervisor.CreateMarker(p.host().FS, p.node.Dir, expectedVoterFile)
 	}
 	return nil
 }
@@ -135,7 +135,7 @@ func (p *program) formatWithPeers(ctx context.Context, past supervisor.Past, for
 const formattingFile = ".formatting"
 
 func whileFormatting(fsys fs.FS, dir string, format func() error) error {
-	if err := createMarker(fsys, dir, formattingFile); err != nil {
+	if err := supervisor.CreateMarker(fsys, dir, formattingFile); err != nil {
 		return err
 	}
 	if err := format(); err != nil {

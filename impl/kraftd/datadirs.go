@@ -25,17 +25,30 @@ func (p *program) keepDataDirs(ctx context.Context, n *node.Node) {
 		if n.ClusterID() == "" { // until then, the node may be writing the files, and changing p.dirs
 			continue
 		}
-		var failures error
-		for _, dir := range p.dirs {
-			if dir.Formatted && dir.Path != p.node.Dir {
-				failures = errors.Join(failures, p.restoreProperties(n.FS(), dir))
-			}
-		}
+		failures := p.restoreDataDirs(n.FS())
 		if failures != nil && !impaired {
 			p.log.Warn("a log directory is damaged, and the next start may fail", "error", failures)
 		}
 		impaired = failures != nil
 	}
+}
+
+// restoreBeforeRestart restores the directories that were emptied since the last check. If the metadata log's is empty
+// too, they must stay so: only then can the node be formatted again.
+func (p *program) restoreBeforeRestart(previous *node.Node) {
+	fsys := p.host().FS
+	if previous.ClusterID() != "" && !allEmpty(fsys, []string{p.node.Dir}) {
+		p.restoreDataDirs(fsys) // the start reports a directory that it cannot use
+	}
+}
+
+func (p *program) restoreDataDirs(fsys fs.FS) (failures error) {
+	for _, dir := range p.dirs {
+		if dir.Formatted && dir.Path != p.node.Dir {
+			failures = errors.Join(failures, p.restoreProperties(fsys, dir))
+		}
+	}
+	return failures
 }
 
 // restoreProperties writes a directory's file again if it is missing or invalid. A valid file may be that of another volume.

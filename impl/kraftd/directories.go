@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/internal/lastrun"
 	"github.com/quorate/quorate/impl/internal/smallfile"
+	"github.com/quorate/quorate/impl/internal/supervisor"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/metaprops"
 )
@@ -52,7 +53,7 @@ func (o *options) lock(dir string) error {
 func (o *options) adoptFiles(log *slog.Logger) {
 	for _, dir := range o.directories() {
 		err := fs.AdoptFiles(dir, ".lock", lastrun.IncarnationFile, smallfile.StateFile, metaprops.FileName, metaprops.CopyName,
-			metadata.LegacyFile, metadata.LogDir, accessFile, accessCopy, expectedVoterFile)
+			metadata.LegacyFile, metadata.LogDir, accessFile, accessCopy, expectedVoterFile, supervisor.MarkFile, supervisor.RefusedFile)
 		if err != nil {
 			log.Warn("the directory's owner cannot use the files of this process: run kraftd as that user", "error", err)
 		}

@@ -58,7 +58,15 @@ func (p *program) reset(previous *node.Node) {
 
 // Configure begins with a fresh configuration, and applies the access settings, which hold in every phase.
 func (p *program) Configure(previous *node.Node) (cfg node.Config, heal recovery.HealOptions, err error) {
+	if previous != nil {
+		p.restoreBeforeRestart(previous)
+	}
 	p.reset(previous)
+	if p.metrics != "" && p.http.listener == nil {
+		if err := p.supervisor.CheckPorts(p.metrics); err != nil {
+			return p.node, heal, fmt.Errorf("metrics: %w", err)
+		}
+	}
 	if p.access != nil {
 		if restores, err := p.access.load(p.log); err != nil {
 			return cfg, heal, err

@@ -52,18 +52,6 @@ func LeftOut(c *config.Config) error {
 	return fmt.Errorf("is one of the first controllers, but has not become a voter: %s. To keep it as an observer, delete %s", howToJoin, marker)
 }
 
-// createMarker durably creates an empty file, and its directory.
-func createMarker(fsys fs.FS, dir, name string) error {
-	if err := fs.MkdirAll(fsys, dir); err != nil {
-		return err
-	}
-	f, err := fsys.Create(filepath.Join(dir, name))
-	if err != nil {
-		return err
-	}
-	return errors.Join(f.Close(), fsys.SyncDir(dir))
-}
-
 // membership reports whether a running node takes part in its quorum as a voter.
 type membership struct {
 	node    *node.Node

@@ -17,6 +17,9 @@ func Dir(string) (func(), error) {
 // Track returns a function that reports false, because no directory can be locked.
 func Track(string) (inPlace func() bool) { return func() bool { return false } }
 
+// TrackDir is like [Track].
+func TrackDir(dir string) (inPlace func() bool) { return Track(dir) }
+
 // File grants every lock.
 func File(fs.File) (unlock func(), err error) { return func() {}, nil }
 

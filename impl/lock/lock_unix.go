@@ -19,16 +19,19 @@ var (
 	errHeld   = errors.New("this process is already using it")
 )
 
+// These are F_OFD_GETLK and F_OFD_SETLK of Linux.
+const getOFDLock, setOFDLock = 36, 37
+
 // setLock returns F_SETLK, or F_OFD_SETLK on Linux. An OFD lock belongs to the open file instead of the process, so
 // other code in the process cannot release it by accident. It still conflicts with Kafka's lock.
 func setLock() int {
 	if runtime.GOOS == "linux" {
-		return 37
+		return setOFDLock
 	}
 	return syscall.F_SETLK
 }
 
-// held lists the .lock files that this process has locked.
+// held lists the .lock files and the directories that this process has locked.
 var held struct {
 	sync.Mutex
 	files []os.FileInfo
@@ -40,15 +43,40 @@ var held struct {
 //
 // The system grants an fcntl lock to the same process twice, and releases it when the process closes any descriptor
 // of the file. Dir therefore refuses a file that is in held before opening it.
+//
+// Start scripts delete .lock, so Dir also locks the directory itself. That excludes other processes only on Linux, and neither
+// Kafka nor the releases up to 0.9.
 func Dir(dir string) (unlock func(), err error) { return lockDir(dir, setLock()) }
 
 func lockDir(dir string, command int) (unlock func(), err error) {
 	held.Lock()
 	defer held.Unlock()
 	name := dir + "/.lock"
-	if isHeld(name) {
+	if isHeld(name) || isHeld(dir) {
 		return nil, errHeld
 	}
+	if isDirLocked(dir) { // checked first, so that a refusal creates no file
+		return nil, errLocked
+	}
+	// Of two processes that race, the file's lock admits one. The directory's alone could refuse both.
+	releaseFile, err := lockFile(name, command)
+	if err != nil {
+		return nil, err
+	}
+	releaseDir, err := lockDirItself(dir, command)
+	if err != nil {
+		releaseFile()
+		return nil, err
+	}
+	return func() {
+		held.Lock()
+		defer held.Unlock()
+		releaseDir()
+		releaseFile()
+	}, nil
+}
+
+func lockFile(name string, command int) (release func(), err error) {
 	f, err := fs.Create(name, false)
 	if err != nil {
 		return nil, err
@@ -58,18 +86,39 @@ func lockDir(dir string, command int) (unlock func(), err error) {
 	if errors.Is(err, syscall.EAGAIN) || errors.Is(err, syscall.EACCES) {
 		err = errLocked
 	}
-	var mine os.FileInfo
-	if err == nil {
-		mine, err = f.Stat()
+	if err != nil {
+		f.Close()
+		return nil, err
 	}
+	return hold(f, command)
+}
+
+// lockDirItself takes a shared lock, since a directory cannot be opened for writing, and then looks for another holder.
+// flock would be exclusive, but would also refuse a node that a script starts under "flock DIR".
+func lockDirItself(dir string, command int) (release func(), err error) {
+	d, err := os.Open(dir)
+	if err != nil {
+		return nil, err
+	}
+	if command == setOFDLock { // the process would lose any other lock at its next flush of the directory
+		_ = syscall.FcntlFlock(d.Fd(), command, &syscall.Flock_t{Type: syscall.F_RDLCK}) // not every file system has it
+		if hasOtherHolder(d, getOFDLock) {
+			d.Close()
+			return nil, errLocked
+		}
+	}
+	return hold(d, command)
+}
+
+// hold adds a locked file to held, whose mutex the callers of hold and of release have.
+func hold(f *os.File, command int) (release func(), err error) {
+	mine, err := f.Stat()
 	if err != nil {
 		f.Close()
 		return nil, err
 	}
 	held.files = append(held.files, mine)
 	return func() {
-		held.Lock()
-		defer held.Unlock()
 		// Closing is not enough while a child process that is starting shares the descriptor.
 		_ = syscall.FcntlFlock(f.Fd(), command, &syscall.Flock_t{Type: syscall.F_UNLCK})
 		f.Close()
@@ -81,22 +130,37 @@ func lockDir(dir string, command int) (unlock func(), err error) {
 func InUse(dir string) bool {
 	held.Lock()
 	defer held.Unlock()
-	if isHeld(dir + "/.lock") {
+	name := dir + "/.lock"
+	if isHeld(name) || isHeld(dir) {
 		return true
 	}
-	f, err := os.Open(dir + "/.lock")
+	return isLocked(name) || isDirLocked(dir)
+}
+
+func isDirLocked(dir string) bool { return setLock() == setOFDLock && isLocked(dir) }
+
+func isLocked(name string) bool {
+	f, err := os.Open(name)
 	if err != nil {
 		return false
 	}
 	defer f.Close()
+	return hasOtherHolder(f, syscall.F_GETLK)
+}
+
+func hasOtherHolder(f *os.File, command int) bool {
 	whole := syscall.Flock_t{Type: syscall.F_WRLCK}
-	return syscall.FcntlFlock(f.Fd(), syscall.F_GETLK, &whole) == nil && whole.Type != syscall.F_UNLCK
+	return syscall.FcntlFlock(f.Fd(), command, &whole) == nil && whole.Type != syscall.F_UNLCK
 }
 
 // Track returns a function that reports whether dir still leads to the file that the caller has locked with [Dir]. No other
 // lock counts, not even one of this process. Each call costs one stat, and is valid until the lock is released.
-func Track(dir string) (inPlace func() bool) {
-	name := dir + "/.lock"
+func Track(dir string) (inPlace func() bool) { return track(dir + "/.lock") }
+
+// TrackDir is [Track] for the directory itself, whatever has become of its .lock file.
+func TrackDir(dir string) (inPlace func() bool) { return track(dir) }
+
+func track(name string) (inPlace func() bool) {
 	mine, err := os.Stat(name)
 	held.Lock()
 	defer held.Unlock()

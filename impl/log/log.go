@@ -1,6 +1,7 @@
 package log
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"sort"
@@ -165,6 +166,8 @@ type segment struct {
 	file  fs.File
 	size  int64 // total size of its batches
 	index []entry
+	// checksums has the CRC of each batch of index. As a field of entry, it would be padded to eight bytes.
+	checksums []uint32
 	// padded is the position where the padding ends. The segment has padding only if padded exceeds size.
 	padded int64
 	// fresh is set until the name of a new segment is durable.
@@ -205,6 +208,7 @@ func (s *segment) digestBefore(i int) uint64 {
 func (s *segment) add(b Batch, digest uint64, interval int64) {
 	s.sparse.add(b.Timestamp, uint32(b.End-1-s.base), s.size, interval)
 	s.index = append(s.index, entry{rel: uint32(b.Base - s.base), pos: uint32(s.size), digest: digest})
+	s.checksums = append(s.checksums, binary.BigEndian.Uint32(b.Bytes[posCRC:]))
 	s.size += int64(len(b.Bytes))
 }
 

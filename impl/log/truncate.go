@@ -53,7 +53,7 @@ func (l *Log) TruncateTo(offset int64) (int64, error) {
 		return l.end, l.failLocked("truncate "+seg.name, err)
 	}
 	l.digest = seg.digestBefore(i)
-	seg.index = seg.index[:i]
+	seg.index, seg.checksums = seg.index[:i], seg.checksums[:i]
 	seg.size = size
 	if err := seg.cutIndex(); err != nil {
 		return l.end, l.failLocked("read "+seg.name, err)

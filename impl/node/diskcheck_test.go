@@ -34,7 +34,8 @@ func tree(t *testing.T, dir string) map[string]string {
 }
 
 // Two of three voters lose their disks and elect a leader. The third voter keeps the records that it knows to be
-// committed, and stops. If it does not know that they are committed, it follows the leader and logs the truncation.
+// committed, and stops. If it does not know that they are committed, it logs the truncation. It then stops if records of
+// its former history are left, which depends on the epochs of the two first elections, and otherwise follows the leader.
 func TestMostDisksLost(t *testing.T) {
 	captured := captureLogs(t)
 	c := newCluster(t, 3, false, nil)
@@ -80,7 +81,15 @@ func TestMostDisksLost(t *testing.T) {
 
 	require.NoError(t, os.Remove(filepath.Join(c.config(0).Dir, logDir, "committed")))
 	c.start(0)
-	c.converge()
+	n = c.nodes[0]
+	require.Eventually(t, func() bool { return n.Err() != nil || n.State().HighWatermark > 0 }, time.Minute, time.Millisecond)
+	if err := n.Err(); err != nil {
+		require.ErrorIs(t, err, ErrOtherHistory)
+		<-n.Done()
+		c.nodes[0] = nil
+	} else {
+		c.converge()
+	}
 	require.Regexp(t, `level=WARN msg="truncated records that the leader does not have, and that may have been committed" node=1 from=\d+ to=\d+ leader=[23] epoch=\d+`, captured.String())
 }
 

@@ -23,6 +23,10 @@ var ErrMachineBusy = errors.New("a call of the state machine has not returned")
 // node's log before restarting it (KIP-1262).
 var ErrOtherLeader = loop.ErrOtherLeader
 
+// ErrOtherHistory is wrapped by the error of a node whose log and whose leader's have different records at the same offset
+// and epoch. The node has appended none of that leader's records (docs/recovery.md).
+var ErrOtherHistory = loop.ErrOtherHistory
+
 // Kinds of [*OpError], for errors.Is.
 var (
 	// ErrNotLeader means that the operation must be sent to the leader.

@@ -49,6 +49,20 @@ type sockets struct {
 	listeners []openListener // of Config.Listeners
 }
 
+// ListenAddrs returns the addresses on which a node opens sockets.
+func (c *Config) ListenAddrs() (addrs []string) {
+	if c.Listener == nil {
+		addrs = append(addrs, cmp.Or(c.Listen, DefaultListen))
+	}
+	for _, l := range c.Listeners {
+		addrs = append(addrs, l.Listen)
+	}
+	if c.ClientListen != "" {
+		addrs = append(addrs, c.ClientListen)
+	}
+	return addrs
+}
+
 // open opens the quorum's listener unless there is one, and the others. Call close even after an error.
 func (s *sockets) open(c *Config) (err error) {
 	if s.listener == nil {

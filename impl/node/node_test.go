@@ -485,8 +485,12 @@ func TestConfigErrors(t *testing.T) {
 		_, err := Start(cfg)
 		require.Error(t, err, name)
 	}
+	require.NoFileExists(t, filepath.Join(good.Dir, incarnationFile), "a start that has failed counts as a run")
+	n, err := Start(good)
+	require.NoError(t, err)
+	require.NoError(t, n.Close())
 	require.NoError(t, os.WriteFile(filepath.Join(good.Dir, incarnationFile), []byte("x"), 0o644))
-	_, err := Start(good)
+	_, err = Start(good)
 	require.ErrorContains(t, err, "not a valid incarnation number")
 	require.False(t, errors.Is(err, ErrStopped))
 }

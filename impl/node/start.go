@@ -110,6 +110,13 @@ func (n *Node) open() (err error) {
 	if err := n.validateDisk(); err != nil { // again, because another process may have changed the directory
 		return err
 	}
+	// A port that is in use must end the start before a file changes. The sockets open only once the log has, since peers
+	// would wait for a node that accepts their connections.
+	for _, addr := range n.cfg.ListenAddrs() {
+		if err := system.CanListen(addr); err != nil {
+			return err
+		}
+	}
 	if err := n.openRecorder(); err != nil {
 		return err
 	}

@@ -143,11 +143,8 @@ func (c *comparison) rewound(r, o *replica) bool {
 	if r == o || !r.mayVote() || o.history.end().end == 0 {
 		return false
 	}
-	if mine, theirs := r.history.fork(o.history); mine != nil && mine.time >= theirs.time {
-		// A leader neither reuses an epoch nor replaces a committed record.
-		if mine.epoch == theirs.epoch && (mine.time > theirs.time || !o.mayVote()) || mine.epoch > theirs.epoch && o.committed > theirs.base {
-			return true
-		}
+	if overwrites(r, o) {
+		return true
 	}
 	// The logs need not overlap. A majority that is behind o cannot have written anything after o's last record.
 	behind := func(v *replica) bool {
@@ -158,6 +155,21 @@ func (c *comparison) rewound(r, o *replica) bool {
 		return !slices.ContainsFunc(c.replicas, func(v *replica) bool { return v.meta.NodeID == id && behind(v) })
 	})
 	return behind(r) && 2*len(majority) > len(voters)
+}
+
+// overwrites reports whether a copy has a later batch in the place of one that the original cannot have lost. A leader neither
+// reuses an epoch nor replaces a committed record.
+func overwrites(r, original *replica) bool {
+	later, earlier := r.history.fork(original.history)
+	if later == nil || later.time < earlier.time {
+		return false
+	}
+	if later.epoch == earlier.epoch {
+		// With equal times, only the roles show the order: a node that never votes cannot have begun the second log.
+		return later.time > earlier.time || !original.mayVote()
+	}
+	wasCommitted := original.committed > earlier.base
+	return later.epoch > earlier.epoch && wasCommitted
 }
 
 // mayVote reports whether the copy's node is a voter in its own log, or is unknown.

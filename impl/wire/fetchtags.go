@@ -2,6 +2,7 @@ package wire
 
 import (
 	"encoding/binary"
+	"hash/crc32"
 
 	"github.com/quorate/quorate/impl/core"
 )
@@ -11,12 +12,33 @@ import (
 // window (int8), and the offset (int64) and the preceding epoch (int32) to which the response refers.
 const pipelineTag = nodeTag
 
-// tagFetch adds pipelineTag to the header that ends dst, if the message has a window.
+// checksumTag is a tagged field in the headers of Fetch requests, with [core.Message].LastChecksum (uint32). Releases up to 0.9
+// skip it.
+const checksumTag = pipelineTag + 1
+
+// OtherHistory is a leader's error for a Fetch whose last batch differs from its own at that offset and epoch. The code is that of
+// INCONSISTENT_TOPIC_ID. It has this meaning only in the response to a request with a checksum, which Kafka never gets.
+const OtherHistory core.ErrorCode = 103
+
+// tagFetch adds the tagged fields of a Fetch to the header that ends dst, which has none yet.
 func tagFetch(dst []byte, m *core.Message) []byte {
-	if m.Kind != core.Fetch || m.Window == 0 {
+	if m.Kind != core.Fetch {
 		return dst
 	}
-	dst[len(dst)-1] = 1 // the number of tagged fields
+	countAt := len(dst) - 1
+	if m.Window != 0 {
+		dst[countAt]++
+		dst = appendPipelineTag(dst, m)
+	}
+	if m.LastChecksum != 0 && !m.Response {
+		dst[countAt]++
+		dst = append(binary.AppendUvarint(dst, checksumTag), crc32.Size)
+		dst = binary.BigEndian.AppendUint32(dst, m.LastChecksum)
+	}
+	return dst
+}
+
+func appendPipelineTag(dst []byte, m *core.Message) []byte {
 	dst = binary.AppendUvarint(dst, pipelineTag)
 	switch {
 	case m.Response:
@@ -28,7 +50,7 @@ func tagFetch(dst []byte, m *core.Message) []byte {
 	return append(dst, 1, 0)
 }
 
-// readFetchTag reads pipelineTag into m from the tagged fields of a header, which skipTags has validated.
+// readFetchTag reads both tags into m from the tagged fields of a header, which skipTags has validated.
 func readFetchTag(tags []byte, m *core.Message) error {
 	count, tags, _ := uvarint(tags)
 	for range count {
@@ -37,6 +59,8 @@ func readFetchTag(tags []byte, m *core.Message) error {
 		value := rest[:size]
 		tags = rest[size:]
 		switch {
+		case tag == checksumTag && size == crc32.Size && !m.Response:
+			m.LastChecksum = binary.BigEndian.Uint32(value)
 		case tag != pipelineTag:
 		case !m.Response && size == 1:
 			m.Window, m.Pipelined = 1, value[0] != 0

@@ -12,8 +12,9 @@ import (
 
 var _ = register(check{
 	order: 50, name: "copies", statement: "the copies of the metadata log that were read are intact, and do not conflict",
-	run:    (*checker).copiesAgree,
-	causes: []diagnosis.Cause{diagnosis.DamagedState, diagnosis.DamagedSnapshot, diagnosis.DamagedSegment, diagnosis.DamagedFile, diagnosis.LostRecords, diagnosis.LostCommit, diagnosis.LateSnapshot},
+	run: (*checker).copiesAgree,
+	causes: []diagnosis.Cause{diagnosis.DamagedState, diagnosis.DamagedSnapshot, diagnosis.DamagedSegment, diagnosis.DamagedFile,
+		diagnosis.OtherHistory, diagnosis.LostRecords, diagnosis.LostCommit, diagnosis.LateSnapshot},
 })
 
 const bootstrapSnapshot = "00000000000000000000-0000000000.checkpoint"

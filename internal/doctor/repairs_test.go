@@ -14,6 +14,7 @@ import (
 
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/metadata"
+	implnode "github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/snapshot"
 	"github.com/quorate/quorate/internal/doctor/diagnosis"
 	"github.com/quorate/quorate/kafka/records"
@@ -159,4 +160,16 @@ func TestLiveReporterIsNotTakenForTheNodeThatDiffers(t *testing.T) {
 	}
 	require.Contains(t, findings(nil)[0].Summary, "reports that")
 	require.Empty(t, findings(&metadatalog.Report{Differences: make([]metadatalog.Difference, 1)}), "the files name the node")
+}
+
+// Either side's log names the cause.
+func TestOtherHistory(t *testing.T) {
+	for _, line := range []string{
+		fmt.Sprintf(`level=ERROR msg=stopped error="/d cannot follow the leader at b:1: %v."`, implnode.ErrOtherHistory),
+		fmt.Sprintf(`level=ERROR msg="refused a replica: %v" replica=3 offset=69 epoch=1`, implnode.ErrOtherHistory),
+	} {
+		got, text := outcome(t, examine(t, disks{"1.log": kraftdLog(t, false, "a") + kraftdLine(1, 30, line) + kraftdLine(1, 32, line)}))
+		assert.Equal(t, "other-history", got, text)
+		assert.Contains(t, text, "Two clusters were created with one id")
+	}
 }

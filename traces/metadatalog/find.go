@@ -47,7 +47,8 @@ var (
 	unreadName   = regexp.MustCompile(`^\d{20}(\.log|-\d{10}\.checkpoint)\.(xz|lz4|7z|rar)$`)
 	// companionName matches the other files that a node keeps in or beside the log.
 	companionName = regexp.MustCompile(`^(\d{20}[-.].*|quorum-state|replica-state|committed|recovery-point|incarnation|trace-key|.*-checkpoint|` +
-		`partition\.metadata|meta\.properties|bootstrap\.checkpoint|\.dynamic-access|\.lock|\.kafka_cleanshutdown)(\.tmp|\.copy|\.damaged)?$`)
+		`partition\.metadata|meta\.properties|bootstrap\.checkpoint|\.dynamic-access|\.lock|` +
+		`\.mark|refused-founder|\.kafka_cleanshutdown)(\.tmp|\.copy|\.damaged)?$`)
 	// replacedDir matches the directory of an old log that kraftd recover keeps for undo. No node uses it.
 	replacedDir = regexp.MustCompile(`^` + LogDir + `\.\w+-stray$`)
 	// partitionDir matches the directory of a topic's partition, whose files have the same names.

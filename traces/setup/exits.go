@@ -84,8 +84,16 @@ func (v *validator) timeout(n *node, s *state, e *event.Event) {
 // lostCommit matches the error with which a follower refuses to truncate committed records.
 var lostCommit = regexp.MustCompile(`offsets \d+ to \d+ are committed, but replica \d+, the leader of epoch \d+, lacks them`)
 
+// otherHistory is in the error of a follower whose last batch differs from its leader's.
+const otherHistory = "the logs have different records at the same offset and epoch"
+
 // exitsOverLoss returns the violation that such an exit shows, or nil. The response that has caused it has no event.
 func exitsOverLoss(e *event.Event) *refusal {
+	if strings.Contains(e.Fatal, otherHistory) {
+		r := because("the node cannot follow its leader, and exits: %s", otherHistory)
+		r.properties = []string{"LogMatching"}
+		return r
+	}
 	loss := lostCommit.FindString(e.Fatal)
 	if loss == "" {
 		return nil

@@ -45,6 +45,7 @@ func TestExitsNeedACause(t *testing.T) {
 		"an earlier release":       {refuses(""), ""},
 		"unneeded file":            {exits("bootstrap.checkpoint is too old", false), "not about to write a bootstrap"},
 		"failing disk":             {exits("remove bootstrap.checkpoint: input/output error", true), ""},
+		"another history":          {exits(implnode.ErrOtherHistory.Error(), false), "cannot follow"},
 		"lost commits":             {exits(new(implnode.LossError).Error(), false), "were lost"},
 		"a peer's refusal":         {exits("node 2 answers "+refusalCode, false), "not at its deadline"},
 	} {

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/quorate/quorate/impl/driver"
+	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/internal/lastrun"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/quorumstate"
@@ -22,24 +23,44 @@ import (
 	"github.com/quorate/quorate/traces/event/setup"
 )
 
-// checkFounder refuses a node that is formatted to create a quorum, if a bootstrap server shows that the quorum exists. The
-// node would lead with an empty log, and the other voters would follow its node id. If it has asked, it sets cfg.Creation.
-// spec/creation/founder.go specifies this.
-func checkFounder(ctx context.Context, cfg *node.Config) error {
+// RefusedFile exists once a peer has objected to the founder in this directory. Only an operator removes it. It is empty,
+// so that it needs no free block, and cannot be damaged.
+const RefusedFile = "refused-founder"
+
+// checkFounder refuses a node that is formatted to create a quorum, if a bootstrap server shows that the quorum exists, or
+// has ever shown that. The node would lead with an empty log, and the other voters would follow its node id. If the node may
+// lead after it has asked, checkFounder sets cfg.Creation. spec/creation/founder.go specifies this.
+func (s *Supervisor) checkFounder(ctx context.Context, cfg *node.Config) error {
+	names, err := fs.ReadView{FS: cfg.System().FS}.List(cfg.Dir)
+	if err != nil {
+		return err
+	}
+	wasRefused := s.wasRefused || slices.Contains(names, RefusedFile)
 	addrs := slices.DeleteFunc(slices.Clone(cfg.Bootstrap), func(addr string) bool { return addr == cfg.Advertised })
-	if len(addrs) == 0 || cfg.Creation != nil { // an empty node has just asked
+	asks := len(addrs) > 0 && cfg.Creation == nil // an empty node has just asked
+	if !asks && !wasRefused {
 		return nil
 	}
-	founds, err := isFounder(cfg)
+	founds, err := isFounder(cfg) // false after a recovery into a refused directory
 	if !founds || err != nil {
 		return lastrun.UnlessLost(err) // the start reports damage
 	}
-	decision := &setup.Creation{Action: setup.Lead, Answers: askForListings(ctx, *cfg, addrs)}
-	objector := slices.IndexFunc(decision.Answers, objects)
-	if objector < 0 {
-		cfg.Creation = decision
-		return ctx.Err()
+	decision := &setup.Creation{Action: setup.Lead, WasRefused: wasRefused}
+	if wasRefused {
+		return s.refuse(cfg, decision, "at an earlier start, a peer knew")
 	}
+	decision.Answers = askForListings(ctx, *cfg, addrs)
+	if objector := slices.IndexFunc(decision.Answers, objects); objector >= 0 {
+		return s.refuse(cfg, decision, addrs[objector]+" knows")
+	}
+	cfg.Creation = decision
+	return ctx.Err()
+}
+
+// refuse stores and records the refusal of a founder, and returns its error. evidence names the peer that has objected.
+func (s *Supervisor) refuse(cfg *node.Config, decision *setup.Creation, evidence string) error {
+	s.wasRefused = true
+	notStored := CreateMarker(cfg.System().FS, cfg.Dir, RefusedFile)
 	decision.Action = setup.Refuse
 	if cfg.Recorder != nil {
 		cfg.Recorder.Record(&event.Entry{Creation: decision})
@@ -48,10 +69,15 @@ func checkFounder(ctx context.Context, cfg *node.Config) error {
 	if cfg.Embedded {
 		remedy = "Remove this node before it joins again"
 	}
-	return fmt.Errorf("%s is formatted to create a quorum, but cluster %q already has one: %s knows an earlier disk of "+
+	refusal := fmt.Sprintf("%s is formatted to create a quorum, but cluster %q already has one: %s an earlier disk of "+
 		"node %d as a voter. Check that the right volume is mounted. To replace that disk, empty this directory, which has "+
 		"no records, and %s. If most disks are lost, see docs/recovery.md",
-		cfg.Dir, cfg.ClusterID, addrs[objector], cfg.ID, remedy)
+		cfg.Dir, cfg.ClusterID, evidence, cfg.ID, remedy)
+	if notStored != nil {
+		return fmt.Errorf("%s. Keep the node stopped, since it cannot store this refusal: %w", refusal, notStored)
+	}
+	return fmt.Errorf("%s. To give up that quorum and its data, stop all its nodes, and delete %s",
+		refusal, path.Join(cfg.Dir, RefusedFile))
 }
 
 func objects(a setup.Answer) bool {

@@ -16,7 +16,9 @@ import (
 
 	"github.com/quorate/quorate/impl/config"
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/supervisor"
 	"github.com/quorate/quorate/impl/kraftd"
+	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/node/tlstest"
 	"github.com/quorate/quorate/internal/simulation/simhost"
@@ -28,8 +30,8 @@ const (
 	firstSegment  = logDir + "/00000000000000000000.log"
 )
 
-// reformat gives a controller a new disk, and formats it as a static voter or else as the only voter.
-func reformat(t *testing.T, m *member, id metaprops.DirectoryID) {
+// reformat gives a controller a new disk, and formats it as a static voter, with some initial voters, or else as the only voter.
+func reformat(t *testing.T, m *member, id metaprops.DirectoryID, initial ...log.Voter) {
 	if m.process != nil {
 		m.process.Kill()
 	}
@@ -39,8 +41,9 @@ func reformat(t *testing.T, m *member, id metaprops.DirectoryID) {
 	defer tool.Kill()
 	c, err := config.LoadOn(tool.Host, "/settings", nil, nil)
 	require.NoError(t, err)
-	options, err := kraftd.FormatOptions(c, m.cluster, !m.static)
+	options, err := kraftd.FormatOptions(c, m.cluster, !m.static && initial == nil)
 	require.NoError(t, err)
+	options.Initial = initial
 	options.NewID = func() metaprops.DirectoryID { return id }
 	require.NoError(t, kraftd.Format(c, options, io.Discard, func(string) {}))
 }
@@ -101,6 +104,42 @@ func TestSecondFounderIsRefused(t *testing.T) {
 				emptyExcept(t, m, "")
 				restart(t, m, 15*time.Second)
 				assertVote(t, w, w.members...)
+			})
+		})
+	}
+}
+
+// A refused founder that took a new directory id instead would fail the first two scenarios.
+func TestAfterARefusal(t *testing.T) {
+	for name, scenario := range map[string]func(t *testing.T, w *world, m *member){
+		"the volume returns, and is still a voter": func(t *testing.T, w *world, m *member) {
+			restart(t, m, 10*time.Second)
+			require.NoError(t, m.computer.Exchange(dataDir, volume))
+			w.members[1].process.Kill()
+			restart(t, m, 10*time.Second)
+			assertVote(t, w, m)
+		},
+		"the cluster is created again": func(t *testing.T, w *world, m *member) {
+			stopAll(w)
+			file := path.Join(dataDir, supervisor.RefusedFile)
+			assert.Contains(t, restart(t, m, 5*time.Second), "delete "+file)
+			remove(t, m, file)
+			assert.Contains(t, restart(t, m, 5*time.Second), "is Leader")
+		},
+		"the node lists only itself": func(t *testing.T, _ *world, m *member) {
+			m.list = m.list[:1]
+			assert.Contains(t, restart(t, m, 5*time.Second), secondFounder)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, func(t *testing.T, w *world) {
+				form(t, w, startKraftd)
+				m := w.members[0]
+				m.process.Kill()
+				require.NoError(t, m.computer.Exchange(dataDir, volume))
+				reformat(t, m, metaprops.NewDirectoryID())
+				require.Contains(t, restart(t, m, 5*time.Second), secondFounder)
+				scenario(t, w, m)
 			})
 		})
 	}

@@ -57,22 +57,18 @@ func tree(t *testing.T, disk fs.FS, dir string) map[string]string {
 	return all
 }
 
-// formatVolume creates another directory of the same node, with a log, and returns its id.
-func formatVolume(t *testing.T, m *member) string {
+// formatVolume creates another directory of the same node, with a log.
+func formatVolume(t *testing.T, m *member) {
 	disk := m.computer.Disk()
 	meta := metaprops.Properties{Version: 1, ClusterID: m.cluster, NodeID: int32(m.id), Directory: metaprops.NewDirectoryID()}
 	require.NoError(t, fs.MkdirAll(disk, volume+"/__cluster_metadata-0"))
 	require.NoError(t, fs.WriteFile(disk, volume+"/__cluster_metadata-0/00000000000000000000.log", []byte("records")))
 	require.NoError(t, metaprops.Write(disk, volume, meta))
-	return meta.Directory.String()
 }
 
-// mountLate mounts the volume, which has the given id. The node must stop, name both directories, and change nothing.
-func mountLate(t *testing.T, m *member, dir, id string) {
-	disk, opened := m.computer.Disk(), "an unformatted directory"
-	if meta, err := metaprops.Read(disk, dir); err == nil {
-		opened = "directory " + meta.Directory.String()
-	}
+// mountLate mounts the volume. The node must stop, and change nothing.
+func mountLate(t *testing.T, m *member, dir string) {
+	disk := m.computer.Disk()
 	before, logged := tree(t, disk, volume), len(m.output())
 	require.NoError(t, m.computer.Exchange(dir, volume))
 	time.Sleep(30 * time.Second)
@@ -80,7 +76,7 @@ func mountLate(t *testing.T, m *member, dir, id string) {
 	lines := strings.Split(strings.TrimSpace(m.output()[logged:]), "\n")
 	last := strings.Join(lines[max(0, len(lines)-2):], "\n")
 	assert.Contains(t, last, ended)
-	assert.Regexp(t, dir+" now holds directory "+id+".* has opened "+opened+".*"+remedy, last)
+	assert.Regexp(t, dir+" now holds another directory.*"+remedy, last)
 }
 
 func TestLateVolumeInEachPhase(t *testing.T) {
@@ -88,7 +84,8 @@ func TestLateVolumeInEachPhase(t *testing.T) {
 		eachProgram(t, name, func(t *testing.T, w *world, start program) {
 			phases[name].enter(t, w, start)
 			time.Sleep(2 * time.Second)
-			mountLate(t, w.members[0], dataDir, formatVolume(t, w.members[0]))
+			formatVolume(t, w.members[0])
+			mountLate(t, w.members[0], dataDir)
 		})
 	}
 	eachProgram(t, "stopping", func(t *testing.T, w *world, start program) {
@@ -96,7 +93,8 @@ func TestLateVolumeInEachPhase(t *testing.T) {
 		m.computer.SlowFlushes(time.Second, time.Second)
 		m.process.Signal(syscall.SIGTERM)
 		time.Sleep(500 * time.Millisecond)
-		mountLate(t, m, dataDir, formatVolume(t, m))
+		formatVolume(t, m)
+		mountLate(t, m, dataDir)
 	})
 	t.Run("kraftd/discovering", func(t *testing.T) {
 		simulate(t, func(t *testing.T, w *world) {
@@ -106,7 +104,8 @@ func TestLateVolumeInEachPhase(t *testing.T) {
 			time.Sleep(2 * time.Second)
 			require.Contains(t, get(t, w, m.name+httpPort, "/readyz"), "cluster id")
 			m.cluster = "one"
-			mountLate(t, m, dataDir, formatVolume(t, m))
+			formatVolume(t, m)
+			mountLate(t, m, dataDir)
 		})
 	})
 }
@@ -114,18 +113,18 @@ func TestLateVolumeInEachPhase(t *testing.T) {
 func TestKindsOfLateVolumes(t *testing.T) {
 	eachProgram(t, "locked by another process", func(t *testing.T, w *world, start program) {
 		m := alone(t, w, start)
-		id := formatVolume(t, m)
+		formatVolume(t, m)
 		_, err := m.computer.Start().Host.Lock(volume)
 		require.NoError(t, err)
-		mountLate(t, m, dataDir, id)
+		mountLate(t, m, dataDir)
 	})
 	eachProgram(t, "with only the second copy of its ids", func(t *testing.T, w *world, start program) {
 		m := alone(t, w, start)
-		id := formatVolume(t, m)
+		formatVolume(t, m)
 		_, err := metaprops.SaveCopy(m.computer.Disk(), volume, m.cluster)
 		require.NoError(t, err)
 		require.NoError(t, m.computer.Disk().Remove(path.Join(volume, metaprops.FileName)))
-		mountLate(t, m, dataDir, id)
+		mountLate(t, m, dataDir)
 	})
 }
 
@@ -137,7 +136,8 @@ func TestLateVolumeOnAnotherLogDirectory(t *testing.T) {
 			m.settings = []string{"log.dirs=" + dataDir + ",/data2"}
 			phases[name].enter(t, w, startKraftd)
 			time.Sleep(2 * time.Second)
-			mountLate(t, m, "/data2", formatVolume(t, m))
+			formatVolume(t, m)
+			mountLate(t, m, "/data2")
 		})
 	}
 }
@@ -153,9 +153,7 @@ func TestDetachedVolumes(t *testing.T) {
 		time.Sleep(30 * time.Second)
 		for _, m := range w.members {
 			require.NotContains(t, m.output(), ended)
-			meta, err := metaprops.Read(m.computer.Disk(), volume)
-			require.NoError(t, err)
-			mountLate(t, m, dataDir, meta.Directory.String())
+			mountLate(t, m, dataDir)
 			m.process.Kill()
 		}
 		form(t, w, startKraftd)
@@ -175,6 +173,13 @@ func TestOwnDirectoryIsNoLateVolume(t *testing.T) {
 		"a deleted lock and meta.properties": func(t *testing.T, c *simhost.Computer) {
 			require.NoError(t, c.Disk().Remove(dataDir+"/.lock"))
 			require.NoError(t, c.Disk().Remove(path.Join(dataDir, metaprops.FileName)))
+		},
+		"a deleted lock and mark": func(t *testing.T, c *simhost.Computer) {
+			require.NoError(t, c.Disk().Remove(dataDir+"/.lock"))
+			require.NoError(t, c.Disk().Remove(dataDir+"/.mark"))
+		},
+		"a lock that a script has replaced": func(t *testing.T, c *simhost.Computer) {
+			require.NoError(t, fs.WriteFile(c.Disk(), dataDir+"/.lock", nil))
 		},
 		"an edited id": func(t *testing.T, c *simhost.Computer) {
 			meta, err := metaprops.Read(c.Disk(), dataDir)

@@ -24,7 +24,7 @@ func TestRestoreIsNoLateVolume(t *testing.T) {
 	require.NoError(t, os.WriteFile(withVote+"/"+voteFile, []byte(tree(t, fs.OS{}, source)[voteFile]), 0o600))
 	for _, dir := range []string{t.TempDir() + "/missing", link, withVote} {
 		n := openOnFiles(t, dir, source)
-		require.NoError(t, os.Remove(dir+"/.lock")) // so that the ids are compared
+		require.NoError(t, os.Remove(dir+"/.lock")) // so that the mark is compared
 		require.NoError(t, n.Close())
 		require.NoError(t, openOnFiles(t, dir, "").Close())
 	}

@@ -5,7 +5,6 @@ import (
 	"path/filepath"
 
 	"github.com/quorate/quorate/impl/fs"
-	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/node"
 )
 
@@ -103,10 +102,8 @@ func (f *guardedFS) Rename(from, to string) error {
 	if err := f.guards.check(to); err != nil {
 		return err
 	}
-	if g := f.guards.of(path.Dir(to)); g != nil && path.Base(to) == metaprops.FileName {
-		if err := g.expect(from); err != nil {
-			return err
-		}
+	if g := f.guards.of(path.Dir(to)); g != nil && isProperties(path.Base(to)) {
+		g.beforeProperties()
 	}
 	return f.inner.Rename(from, to)
 }

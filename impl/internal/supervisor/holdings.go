@@ -27,8 +27,8 @@ type holdings struct {
 }
 
 type heldLock struct {
-	unlock  func()
-	inPlace func() bool
+	unlock func()
+	*openedDir
 }
 
 // hold replaces the host in cfg. vacate is called before a socket is lent, to end the loans of an idle phase.
@@ -42,6 +42,7 @@ func hold(cfg *node.Config, dirs []string, vacate func()) *holdings {
 	}
 	holding := *h.system
 	holding.Lock = h.lock
+	holding.CanListen = func(string) error { return nil } // the supervisor has asked, before any repair
 	holding.Listen = func(addr string) (host.Listener, error) {
 		vacate()
 		return h.lend(addr)
@@ -56,13 +57,18 @@ func (h *holdings) lock(dir string) (unlock func(), err error) {
 		return h.system.Lock(dir)
 	}
 	former, hasFormer := h.locks[dir]
-	if hasFormer && former.inPlace() { // otherwise the lock file was deleted, or its volume unmounted
+	if hasFormer && former.lockInPlace() { // otherwise the lock file was deleted, or its volume unmounted
 		return func() {}, nil
+	}
+	if hasFormer && former.dirInPlace() { // a directory cannot be locked twice
+		former.unlock()
+		delete(h.locks, dir)
+		hasFormer = false
 	}
 	if unlock, err = h.system.Lock(dir); err != nil {
 		return nil, err
 	}
-	h.locks[dir] = heldLock{unlock, h.system.TrackLock(dir)}
+	h.locks[dir] = heldLock{unlock, track(h.system, dir)}
 	if hasFormer {
 		former.unlock()
 	}
@@ -115,6 +121,14 @@ func (h *holdings) lend(addr string) (host.Listener, error) {
 	}
 	s.loan = &loan{socket: s, ended: make(chan struct{})}
 	return s.loan, nil
+}
+
+// canListen returns the error that lend would return, and opens no socket.
+func (h *holdings) canListen(addr string) error {
+	if slices.ContainsFunc(h.sockets, func(s *socket) bool { return s.addr == addr }) {
+		return nil
+	}
+	return h.system.CanListen(addr)
 }
 
 // listens reports whether any socket is open, and lent whether a phase serves one.

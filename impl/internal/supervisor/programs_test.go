@@ -54,7 +54,8 @@ type member struct {
 	process  *simhost.Process
 	locked   func() // if not nil, is called when a process has locked the directory
 
-	onlyJoins bool // an embedded node has no Bootstrap
+	onlyJoins   bool // an embedded node has no Bootstrap
+	withoutJoin bool // it has no Join
 
 	mu  sync.Mutex
 	log strings.Builder // with the error that has ended the process; guarded by mu
@@ -70,6 +71,10 @@ func (m *member) output() string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.log.String()
+}
+
+func awaitLine(t *testing.T, m *member, text string) {
+	require.Eventually(t, func() bool { return strings.Contains(m.output(), text) }, time.Minute, time.Millisecond, text)
 }
 
 func (m *member) start(environ ...string) *simhost.Process {
@@ -146,6 +151,9 @@ func startEmbedded(t *testing.T, m *member) {
 			cfg.Admit = func(_ string, from net.Addr) bool { return from.(*net.TCPAddr).AddrPort().Addr().Unmap() != banned[0] }
 		},
 	}
+	if m.withoutJoin {
+		cfg.Join = nil
+	}
 	signals := make(chan os.Signal, 2)
 	p.Host.Notify(signals, syscall.SIGTERM, syscall.SIGINT)
 	go func() {
@@ -175,6 +183,7 @@ func (stateless) Restore(io.Reader) error { return nil }
 
 // world has the members a, b and c, which list each other, and two computers of clients.
 type world struct {
+	computers      *simhost.World
 	members        []*member
 	client, banned *host.Host
 }
@@ -184,6 +193,7 @@ func simulate(t *testing.T, test func(*testing.T, *world)) {
 	synctest.Test(t, func(t *testing.T) {
 		computers := simhost.NewWorld(1, simhost.Hardware{Latency: time.Millisecond, Window: 1 << 20})
 		w := &world{client: computers.NewComputer("client.test").Start().Host, banned: computers.NewComputer("banned.test").Start().Host}
+		w.computers = computers
 		names := []string{"a.test", "b.test", "c.test"}
 		for id, name := range names {
 			w.members = append(w.members, &member{name: name, id: id, list: names, cluster: "one", computer: computers.NewComputer(name)})

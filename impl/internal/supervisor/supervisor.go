@@ -10,7 +10,7 @@
 //
 // The supervisor keeps the sockets and the locks that the phases have opened (holdings.go). Whenever no replica serves, a
 // [node.Standby] does, with the same access rules. creation.go has the phase empty, and discovery.go the next.
-// founder.go refuses to start a second first voter.
+// founder.go refuses to start a second first voter, and files.go lists the files that decide a start.
 // In every phase, guard.go stops a node whose path has come to lead to another formatted directory.
 package supervisor
 
@@ -19,6 +19,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -75,6 +76,8 @@ type Supervisor struct {
 	// These fields belong to the goroutine that starts the nodes.
 	cfg     node.Config // of the current start
 	standby *node.Standby
+	// wasRefused keeps a founder's refusal through a shortage, which may prevent its [RefusedFile].
+	wasRefused bool
 }
 
 // incarnation is one node.
@@ -192,6 +195,9 @@ func (s *Supervisor) attempt(ctx context.Context, previous *node.Node, repaired 
 			return nil, err
 		}
 	}
+	if err := s.CheckPorts(cfg.ListenAddrs()...); err != nil {
+		return nil, err
+	}
 	if cfg.Repair {
 		options.Trouble = func(text string) { s.impair(node.CauseDamage, text) }
 		options.Restored = func(string) { *repaired = true }
@@ -210,7 +216,7 @@ func (s *Supervisor) attempt(ctx context.Context, previous *node.Node, repaired 
 		return nil, err
 	}
 	s.cfg = cfg
-	if err := checkFounder(ctx, &cfg); err != nil {
+	if err := s.checkFounder(ctx, &cfg); err != nil {
 		return nil, err
 	}
 	return node.Start(cfg)
@@ -220,6 +226,9 @@ func (s *Supervisor) attempt(ctx context.Context, previous *node.Node, repaired 
 func (s *Supervisor) use(n *node.Node, repaired bool) {
 	if repaired {
 		s.CountRepair()
+	}
+	for _, g := range s.guards {
+		g.started()
 	}
 	before := s.current.Swap(&incarnation{n, make(chan struct{})})
 	s.report(Status{})
@@ -283,6 +292,17 @@ func (s *Supervisor) closeStandby() {
 		s.standby.Close()
 		s.standby = nil
 	}
+}
+
+// CheckPorts fails if the node could not listen on an address, so that a start fails before it has changed a file. If
+// another process has a directory too, that is the better explanation, and the lock will give it.
+func (s *Supervisor) CheckPorts(addrs ...string) error {
+	for _, addr := range addrs {
+		if err := s.held.canListen(addr); err != nil && !slices.ContainsFunc(s.guards, (*guard).isLockedByOther) {
+			return err
+		}
+	}
+	return nil
 }
 
 // Listen opens the node's sockets now, so that Prepare can fail for a port in use before it writes anything.

@@ -39,6 +39,7 @@ const (
 	DirectoryID     Cause = "directory-id"
 	VotersDiffer    Cause = "voters-differ"
 	LostRecords     Cause = "lost-records"
+	OtherHistory    Cause = "other-history"
 	NoVoters        Cause = "no-voters"
 	AddressMoved    Cause = "address-moved"
 	DuplicateBroker Cause = "duplicate-broker-id"
@@ -159,6 +160,10 @@ var clusterCauses = []entry{
 		"Use the same controller.quorum.voters, or the same initial controllers, on every node. " +
 			"If two groups have each had a leader, keep the one with your data (docs/doctor.md, \"More than one leader\").",
 		"grep controller.quorum CONFIG", []string{"INCONSISTENT_VOTER_SET", "Configured voter set: "}},
+	{OtherHistory, "and a peer have different records at the same offset and epoch",
+		"Two clusters were created with one id, or voters were emptied or rolled back. Delete nothing yet: either side may have your data. " +
+			"Compare the copies, stop the nodes of the other side, and replace their disks (docs/recovery.md).",
+		compare, []string{"the logs have different records at the same offset and epoch"}},
 	{LostRecords, "has records that the other voters have lost", "Stop the controllers and keep every copy. `kraftd recover` prints a plan and the data that each choice loses.",
 		compare, []string{"most voters have lost their disks", "which is inconsistent with current leader", "below the current high watermark", "below the high watermark"}},
 	{StatesDiffer, "has other metadata than its peers at the same offset", "Copy the metadata directories of all nodes, and keep that node from leading. " +

@@ -283,6 +283,8 @@ func (d *diagnoser) namedCauses() {
 			if cause == diagnosis.DamagedFile && strings.Contains(text, "during logs loading") { // of a broker's partitions
 				f.AdviseOnPartition()
 			}
+		case diagnosis.OtherHistory:
+			f.Blame() // both sides report it, and either may have the wrong log
 		case diagnosis.LostRecords:
 			f.Blame() // the node that reports it has the records
 			if strings.Contains(text, "inconsistent with current leader") {

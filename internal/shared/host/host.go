@@ -26,12 +26,16 @@ type Host struct {
 	// TrackLock is called after Lock. Its result reports whether dir still leads to that lock, which a mount can change.
 	// Without such a lock, it reports false.
 	TrackLock func(dir string) (inPlace func() bool)
+	// TrackDir is TrackLock for the directory itself, whatever has become of its lock file.
+	TrackDir func(dir string) (inPlace func() bool)
 	// ReadText reads a configuration file, which may be read-only or a pipe.
 	ReadText func(name string) ([]byte, error)
 
 	// Listen and Dial open TCP sockets.
 	Listen func(addr string) (Listener, error)
 	Dial   func(ctx context.Context, network, addr string) (net.Conn, error)
+	// CanListen returns the error that Listen would return. Meanwhile the port keeps refusing connections.
+	CanListen func(addr string) error
 	// Name returns the name by which other hosts know this one. Lookup returns the addresses of a name.
 	Name   func() string
 	Lookup func(ctx context.Context, name string) ([]netip.Addr, error)
@@ -62,6 +66,7 @@ func (h Host) WithFS(fsys fs.FS) *Host {
 	h.Lock = func(string) (func(), error) { return func() {}, nil }
 	h.InUse = func(string) bool { return false }
 	h.TrackLock = func(string) func() bool { return func() bool { return true } }
+	h.TrackDir = h.TrackLock
 	return &h
 }
 

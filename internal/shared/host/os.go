@@ -16,8 +16,8 @@ import (
 
 // OS is the computer on which this process runs.
 var OS = &Host{
-	FS: fs.OS{}, Lock: lock.Dir, InUse: lock.InUse, TrackLock: lock.Track, ReadText: fs.ReadText,
-	Listen: listen, Dial: new(net.Dialer).DialContext, Name: hostName, Lookup: lookup,
+	FS: fs.OS{}, Lock: lock.Dir, InUse: lock.InUse, TrackLock: lock.Track, TrackDir: lock.TrackDir, ReadText: fs.ReadText,
+	Listen: listen, CanListen: canListen, Dial: new(net.Dialer).DialContext, Name: hostName, Lookup: lookup,
 	Environ: os.Environ, Notify: notify,
 }
 

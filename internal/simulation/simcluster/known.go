@@ -25,14 +25,6 @@ type KnownFault struct {
 // KnownFaults is the one list of expected failures.
 var KnownFaults = []KnownFault{
 	{
-		Name: "leftover-disk-joins", Kind: "mixed", Sign: "of an earlier cluster with the same id",
-		Program: "kraftd", Seeds: []uint64{6},
-	},
-	{
-		Name: "repair-overwrites-volume", Kind: "overwritten", Sign: "that hid an old copy",
-		Program: "volumes", Seeds: []uint64{33},
-	},
-	{
 		Name: "second-listener-unnamed", Kind: "rejected", Sign: "names only one of its two listeners",
 		Program: "kraftd", Seeds: []uint64{3},
 	},

@@ -64,6 +64,16 @@ func (p *Process) listen(addr string) (host.Listener, error) {
 	return l, nil
 }
 
+func (p *Process) canListen(addr string) error {
+	_, port, err := splitAddr(addr)
+	p.w.mu.Lock()
+	defer p.w.mu.Unlock()
+	if err == nil && p.computer.listeners[port] != nil {
+		return socketError("listen", syscall.EADDRINUSE)
+	}
+	return err
+}
+
 func (l *listener) Addr() net.Addr { return net.TCPAddrFromAddrPort(l.addr) }
 
 func (l *listener) SetDeadline(t time.Time) error { return l.accepting.setDeadline(t) }

@@ -60,7 +60,8 @@ func (c *Computer) Start(environ ...string) *Process {
 	name := c.name
 	p.Host = &host.Host{
 		Process: p,
-		FS:      files{p}, Lock: p.lock, InUse: p.inUse, TrackLock: p.trackLock, Listen: p.listen, Dial: p.dial, Notify: p.notify,
+		FS:      files{p}, Lock: p.lock, InUse: p.inUse, TrackLock: p.trackLock, TrackDir: p.track,
+		Listen: p.listen, CanListen: p.canListen, Dial: p.dial, Notify: p.notify,
 		ReadText: func(name string) ([]byte, error) { return fs.ReadFile(files{p}, name) },
 		Name:     func() string { return name },
 		Environ:  func() []string { return environ },
@@ -150,27 +151,35 @@ func (p *Process) notify(to chan<- os.Signal, signals ...os.Signal) (stop func()
 	}
 }
 
+var errLocked = errors.New("another process is using it")
+
+// lock locks a directory and its lock file. A lock belongs to its file, so it moves with the directory.
 func (p *Process) lock(dir string) (unlock func(), err error) {
-	f, err := p.Host.FS.Create(path.Join(dir, ".lock"))
+	if p.inUse(dir) {
+		return nil, errLocked
+	}
+	f, err := p.Host.FS.Create(lockFile(dir))
 	if err != nil {
 		return nil, err
 	}
 	f.Close()
 	p.w.mu.Lock()
 	defer p.w.mu.Unlock()
-	locks, id := p.computer.locks, p.lockFile(dir)
-	if id == "" {
+	locks, disk := p.computer.locks, p.computer.disk
+	fileID, dirID := disk.FileID(lockFile(dir)), disk.FileID(dir)
+	if fileID == "" {
 		return func() {}, nil // the file has just left its path
 	}
-	if p.dead || locks[id] != nil {
-		return nil, errors.New("another process is using it")
+	if p.dead || locks[fileID] != nil || locks[dirID] != nil {
+		return nil, errLocked
 	}
-	locks[id] = p
+	locks[fileID], locks[dirID] = p, p
 	return func() {
 		p.w.mu.Lock()
 		defer p.w.mu.Unlock()
-		if locks[id] == p {
-			delete(locks, id)
+		if locks[fileID] == p {
+			delete(locks, fileID)
+			delete(locks, dirID)
 		}
 	}, nil
 }
@@ -178,23 +187,25 @@ func (p *Process) lock(dir string) (unlock func(), err error) {
 func (p *Process) inUse(dir string) bool {
 	p.w.mu.Lock()
 	defer p.w.mu.Unlock()
-	return p.computer.locks[p.lockFile(dir)] != nil
+	locks, disk := p.computer.locks, p.computer.disk
+	return locks[disk.FileID(lockFile(dir))] != nil || locks[disk.FileID(dir)] != nil
 }
 
-func (p *Process) trackLock(dir string) (inPlace func() bool) {
+func (p *Process) trackLock(dir string) (inPlace func() bool) { return p.track(lockFile(dir)) }
+
+func (p *Process) track(name string) (inPlace func() bool) {
 	p.w.mu.Lock()
 	defer p.w.mu.Unlock()
-	id := p.lockFile(dir)
+	id := p.computer.disk.FileID(name)
 	isHeld := p.computer.locks[id] == p
 	return func() bool {
 		p.w.mu.Lock()
 		defer p.w.mu.Unlock()
-		return isHeld && p.lockFile(dir) == id
+		return isHeld && p.computer.disk.FileID(name) == id
 	}
 }
 
-// lockFile returns the key of a directory's lock. A lock belongs to its file, so it moves with the directory.
-func (p *Process) lockFile(dir string) string { return p.computer.disk.FileID(path.Join(dir, ".lock")) }
+func lockFile(dir string) string { return path.Join(dir, ".lock") }
 
 // sleep releases the world's lock for d.
 func (p *Process) sleep(d time.Duration) {

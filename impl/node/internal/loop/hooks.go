@@ -87,6 +87,7 @@ func (l *stepper) ResponseLink(conn core.ConnID) driver.Link {
 }
 
 func (l *stepper) SendRequest(peer core.ReplicaID, correlation int32, m *core.Message) error {
+	l.addChecksum(peer, m)
 	to, q := l.pool.Prepare(peer, correlation, m)
 	l.sends = append(l.sends, send{to: to, request: q})
 	return nil

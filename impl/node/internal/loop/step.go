@@ -32,6 +32,7 @@ type stepper struct {
 	catchUp  *catchup.Tracker // tracks the replicas that fetch from this node
 	voterSet *core.VoterSet   // as last passed to UseVoters
 	followed *core.ReplicaID  // the first leader followed while the cluster id is unknown
+	accepted acceptance
 
 	complete map[core.SnapshotID]bool // the snapshots that may be sent, with Config.Incomplete
 
@@ -166,6 +167,10 @@ func (l *stepper) step(in *input) error {
 			if s := (stated{in.cluster, m.From, m.To}); s != a.stated {
 				a.stated, a.recorded = s, nil
 			}
+			if l.hasOtherHistory(m) {
+				l.refuseHistory(m, a)
+				return nil
+			}
 			l.watchSender(in, now)
 			l.cfg.Driver.Locate(m)
 			l.catchUp.Request(now, in.Conn, m)
@@ -185,6 +190,9 @@ func (l *stepper) step(in *input) error {
 			l.RecordContact()
 		}
 	case core.InputResponse, core.InputRequestFailed:
+		if err := l.checkHistory(in); err != nil {
+			return err
+		}
 		if in.Kind == core.InputResponse {
 			l.watchSender(in, now)
 			l.cfg.Driver.Locate(in.Message)

@@ -170,7 +170,7 @@ func (c *Conn) encode(q *Request) (expect wire.Expect, code core.ErrorCode) {
 	}
 	h.Version, expect.Version = version, version
 	if c.conn.Peer.Node == core.NoReplica { // Kafka
-		q.message.Window = 0
+		q.message.Window, q.message.LastChecksum = 0, 0
 	}
 	c.out, code = c.pool.cfg.Dialer.Codec.AppendRequest(c.out[:0], h, &q.message)
 	if code == core.None {

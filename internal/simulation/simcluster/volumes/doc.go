@@ -5,8 +5,8 @@
 // an acknowledged write, its epoch or its ids (volume.go). Once the volumes are back and their processes have restarted,
 // every node must vote, and the quorum must have every acknowledged write.
 //
-// Nodes may rightly serve a second cluster for a while, so each write also finds out which cluster has taken it. There are
-// no other faults.
+// Nodes may rightly serve a second cluster for a while, so each write also finds out which cluster has taken it. The only
+// other fault is that a refused founder is cut off for a while.
 //
 // Besides the limits, the totals count two excuses:
 //

@@ -3,6 +3,7 @@ package volumes
 import (
 	"bytes"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -55,7 +56,25 @@ func (k *kraftd) serve(n *simcluster.Node, p *simhost.Process) error {
 			return err
 		}
 	}
-	return k.driver.Start(n, p)
+	err := k.driver.Start(n, p)
+	if err != nil && strings.Contains(err.Error(), "is formatted to create a quorum") {
+		k.silencePeers(n)
+	}
+	return err
+}
+
+// silencePeers cuts a founder off after its first refusal, for long enough that a restart gets no answer.
+func (k *kraftd) silencePeers(founder *simcluster.Node) {
+	const key = "action: cut off a refused founder"
+	if k.Counts[key] > 0 {
+		return
+	}
+	k.Counts[key]++
+	for _, peer := range k.Nodes {
+		if peer != founder {
+			founder.Computer.Cut(peer.Computer, 10*unit)
+		}
+	}
 }
 
 // readLog restarts a node that asks for it. If a bare mount point has replaced a volume among the voters, the node learns of

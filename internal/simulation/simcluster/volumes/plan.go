@@ -174,6 +174,10 @@ func (m mode) drawPlan(r simcluster.Random, voters int) plan {
 		}
 		p.changes = append(p.changes, c)
 	}
+	if m.script && m.standalone && r.OneIn(3) { // only this change makes a second founder beside a running quorum
+		common.node, common.action, common.restarts = 1, mountLate, true
+		p.changes = []change{common}
+	}
 	return p
 }
 

@@ -1,0 +1,81 @@
+package loop
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/node/internal/server"
+	"github.com/quorate/quorate/impl/wire"
+	"github.com/quorate/quorate/traces/event"
+)
+
+// Raft assumes that an epoch and an offset identify a record. That fails if a cluster is created twice with one id, since
+// both logs begin in epoch 1. So a replica sends the checksum of its last batch with each Fetch, until the leader has accepted
+// one. From then on, the replica's log grows only by that leader's batches.
+//
+// The core sees neither a refused Fetch nor its refusal. In the specification they are a lost message and a crash, in a state
+// that already violates LogMatching.
+
+// ErrOtherHistory stops a node whose last batch differs from its leader's. The doctor and the validator match its text.
+var ErrOtherHistory = errors.New("the logs have different records at the same offset and epoch")
+
+// acceptance identifies the leader that has accepted this replica's log. A new connection may lead to another disk, and
+// by a later epoch the replica may have followed another leader.
+type acceptance struct {
+	conn  event.Conn
+	epoch core.Epoch
+}
+
+// checksumFor returns the checksum of this node's batch before the position of a Fetch, or 0 if it has none there.
+func (l *stepper) checksumFor(fetch *core.Message) uint32 {
+	return l.cfg.Driver.Log().ChecksumBefore(int64(fetch.Offset), int32(fetch.LastEpoch))
+}
+
+// addChecksum completes a request that is about to be sent to a peer.
+func (l *stepper) addChecksum(peer core.ReplicaID, m *core.Message) {
+	if m.Kind == core.Fetch && l.accepted != (acceptance{l.pool.Conn(peer, m.Pipelined).Name, m.Epoch}) {
+		m.LastChecksum = l.checksumFor(m)
+	}
+}
+
+// hasOtherHistory reports whether a request is a Fetch to this leader, from a log that ends in another batch.
+func (l *stepper) hasOtherHistory(m *core.Message) bool {
+	if m.LastChecksum == 0 {
+		return false
+	}
+	// Any other node answers with an error. A leftover disk thus stops no healthy replica that only asks it for the leader.
+	if s := l.replica.State(); s.Role != core.Leader || s.Epoch != m.Epoch {
+		return false
+	}
+	own := l.checksumFor(m)
+	return own != 0 && own != m.LastChecksum
+}
+
+// refuseHistory answers such a Fetch.
+func (l *stepper) refuseHistory(m *core.Message, a *inboundRequest) {
+	l.group.Log().Error("refused a replica: "+ErrOtherHistory.Error()+" (docs/recovery.md)",
+		"node", int(l.id), "replica", int(m.From.ID), "offset", int64(m.Offset-1), "epoch", int(m.LastEpoch))
+	f := server.NewFrame()
+	f.Error = wire.OtherHistory
+	f.B = a.on.Codec().AppendRefusal(f.B[:0], &wire.Request{Header: a.header}, f.Error)
+	a.on.Respond(f)
+}
+
+// checkHistory examines the outcome of a request. It returns an error if a leader has refused this node's log.
+func (l *stepper) checkHistory(in *input) error {
+	if in.Kind == core.InputRequestFailed && in.Error == wire.OtherHistory {
+		return fmt.Errorf("%s cannot follow the leader at %s: %w. Two clusters were created with one id, or voters were "+
+			"emptied or rolled back. Nothing was appended. Either side may have your data, so compare them with quorate "+
+			"metadata check, and then replace the disks of the other side (docs/recovery.md)",
+			l.cfg.LogDir, in.from.Addr, ErrOtherHistory)
+	}
+	if m := in.Message; in.Kind == core.InputResponse && m.Kind == core.Fetch && acceptsPosition(m) {
+		l.accepted = acceptance{in.from.Name, m.Epoch}
+	}
+	return nil
+}
+
+func acceptsPosition(response *core.Message) bool {
+	return response.Error == core.None && response.Diverging.Epoch < 0 && response.SnapshotID == core.NoSnapshot
+}
