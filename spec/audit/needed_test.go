@@ -119,6 +119,7 @@ var notAlone = map[string]string{
 	"election LeaderAppendOnly": "no mutation; `TestPropertiesCanBeViolated` violates only it, in a constructed step",
 	"clusterid SingleID":        "`mismatch-wipes` violates it; its search ends early, with no other violation",
 	"timers LeaderInTime":       "`candidate-waits` violates it; its search ends early, with no other violation",
+	"timers WinnerLeads":        "deleting a vote's reset of the timer violates it (`TestDeletedRules`)",
 	"timers FollowerStays":      "`idle-leader-is-lost` violates it; its search ends early, with no other violation",
 	"timers LeaseReadFresh":     "`LeaseExclusive` implies it, since only a later leader makes a read stale",
 	"kafkasql SomebodyServes":   "no mutation; the model `kafkasql-a-alone` violates it by design",

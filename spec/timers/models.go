@@ -1,6 +1,7 @@
 package timers
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/quorate/quorate/checker/module"
@@ -34,6 +35,10 @@ type Model struct {
 	FastFailover bool
 	// Stalls is how often a follower may time out at any moment, as after a pause of its process. It needs PreVote.
 	Stalls uint8
+	// Resignations is how often a leader may resign at any moment. Only with them does a resigned leader send EndQuorumEpoch.
+	Resignations uint8
+	// Transfer begins at [kraft.StartTransfer], where a voter has received a part of a snapshot. It needs three voters or more.
+	Transfer bool
 
 	// isSuperseded restores the releases up to 0.9, which merged the flushes of all models.
 	isSuperseded bool
@@ -60,6 +65,12 @@ func (m *Model) constants() string {
 	}
 	if m.Stalls > 0 {
 		text += fmt.Sprintf(", stalls %d", m.Stalls)
+	}
+	if m.Resignations > 0 {
+		text += fmt.Sprintf(", resignations %d", m.Resignations)
+	}
+	if m.Transfer {
+		text += ", a snapshot in transfer"
 	}
 	if !m.mergesFlushes() {
 		text += ", unflushed writes"
@@ -110,6 +121,20 @@ var Models = []Model{
 		Name: "timers-stall", Why: "with Pre-Vote, followers time out although their leader is healthy, and a response is late",
 		Voters: 3, PreVote: true, Formed: true, Epochs: 3, FetchTimeout: 4, ElectionTimeout: 2, Deadline: 16, Stalls: 2, MaxDelay: 1, Delays: 1,
 	},
+	{
+		Name: "timers-resign", Why: "the leader resigns, and its successor leads before any timeout has passed",
+		Voters: 3, PreVote: true, Formed: true, Epochs: 4, FetchTimeout: 10, ElectionTimeout: 8, Deadline: 6,
+		Records: 1, Resignations: 1, MaxDelay: 1, Delays: 1,
+	},
+	{
+		Name: "timers-vote", Why: "a voter is about to stand when it votes for another, whose messages are late",
+		Voters: 3, Formed: true, Epochs: 6, FetchTimeout: 4, ElectionTimeout: 4, Deadline: 16,
+		Crashes: 1, StaysDown: true, MaxDelay: 1, Delays: 2,
+	},
+	{
+		Name: "timers-transfer", Why: "one follower resumes the transfer of a snapshot, and the other times out",
+		Voters: 3, PreVote: true, Formed: true, Transfer: true, Epochs: 4, FetchTimeout: 4, ElectionTimeout: 2, Deadline: 16, Stalls: 1,
+	},
 }
 
 // Module lists the models and mutations of the timed specification.
@@ -141,6 +166,13 @@ var listing = module.Listing[Model, Rules]{
 		module.Number("cuts", 0, 6, func(m *Model) *uint8 { return &m.Cuts }),
 		module.Switch("fast-failover", func(m *Model) *bool { return &m.FastFailover }),
 		module.Number("stalls", 0, 3, func(m *Model) *uint8 { return &m.Stalls }),
+		module.Number("resignations", 0, 3, func(m *Model) *uint8 { return &m.Resignations }),
+	},
+	Check: func(m *Model) error {
+		if m.Transfer && (m.Voters < 3 || m.Epochs < 2 || !m.Formed) {
+			return errors.New("the transfer of a snapshot needs a formed quorum, three voters and two epochs")
+		}
+		return nil
 	},
 	Rename: func(m *Model, name string) { m.Name = name }, Superseded: superseded,
 	New: func(m *Model, r *Rules, _ module.Drop) module.Subject { return module.Interned(newSystem(m, r)) },

@@ -98,6 +98,14 @@ func (s *system) resetTimer(n *Node) {
 	}
 }
 
+// hearResignation shortens a follower's wait, so that the successors stand one after the other. Here they do so in the order
+// of their ids. KafkaRaftClient.handleEndQuorumEpochRequest takes that order from the request.
+func (n *Node) hearResignation(m *kraft.Msg) {
+	if n.Role == kraft.Follower && n.Election.Epoch == m.Epoch {
+		n.Timer = min(n.Timer, uint8(n.ID.Index()))
+	}
+}
+
 // promise keeps a node from voting and standing for longer than any lease that it has confirmed.
 func (s *system) promise(n *Node) {
 	if s.model.Lease > 0 {

@@ -15,4 +15,7 @@ var pins = map[string]module.Pin{
 	"timers-lease-drift":   {Distinct: 257842, Depth: 254},
 	"timers-fast-failover": {Distinct: 50778, Depth: 92},
 	"timers-stall":         {Distinct: 12555, Depth: 102},
+	"timers-resign":        {Distinct: 15126, Depth: 112},
+	"timers-vote":          {Distinct: 14960, Depth: 201},
+	"timers-transfer":      {Distinct: 548, Depth: 83},
 }

@@ -17,6 +17,7 @@ const (
 	LeaseHeld
 	LeaseExpired
 	LeaderStays
+	WinnerLeads
 )
 
 // Properties lists the properties in the order of their bits.
@@ -31,6 +32,10 @@ var Properties = []contract.Property{
 	{
 		Name: "LeaderStays", Kind: contract.Always, Added: true, Subject: "HandleFetchResponse",
 		Doc: "a leader that a majority follows does not resign, and with Pre-Vote no voter begins a later epoch",
+	},
+	{
+		Name: "WinnerLeads", Kind: contract.Always, Added: true, Subject: "HandleVoteRequest",
+		Doc: "without leases or delays of an election timeout, no voter stands against the winner that it has voted for and can reach",
 	},
 }
 
@@ -60,7 +65,7 @@ func linked(a, b *Node) bool {
 
 // Observe implements contract.System.
 func (s *system) Observe(g *Ghost, v *contract.View[Node]) contract.Props {
-	bad := LeaderStays.If(s.deposes(g, v))
+	bad := LeaderStays.If(s.deposes(g, v)) | WinnerLeads.If(s.overtakesWinner(v))
 	g.noteOutdated(v)
 	return bad | s.observeTime(g, v)
 }
@@ -73,6 +78,8 @@ func (s *system) observeTime(g *Ghost, v *contract.View[Node]) contract.Props {
 	}
 	switch {
 	case old.Cut != now.Cut || now.Role == kraft.Down && old.Role != kraft.Down:
+		g.Leaderless = 0
+	case s.model.Resignations > 0 && old.Role == kraft.Leader && now.Role == kraft.Resigned && old.Timer > 0:
 		g.Leaderless = 0
 	case old.Role == kraft.Follower && (now.Role == kraft.Prospective || now.Role == kraft.Candidate):
 		l := nodes[old.Election.Leader.Index()]

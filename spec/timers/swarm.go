@@ -19,5 +19,6 @@ var swarm = module.Swarm{
 		{"lease=0", "lease=5"},
 		{"fast-failover=0", "fast-failover=0", "fast-failover=1 pre-vote=1"},
 		{"stalls=0", "stalls=0", "stalls=2 pre-vote=1"},
+		{"resignations=0", "resignations=0", "resignations=2"},
 	},
 }

@@ -26,7 +26,11 @@ const (
 	budgetDelays
 	budgetDrift
 	budgetStalls
+	budgetResignations
 )
+
+// snapshotParts is the size of a snapshot. Each response has one part.
+const snapshotParts = 2
 
 // A message without a kind is not one of Kafka's. As a request it passes the turn on. As a response it
 // stands for the timeout of a request that was ignored.
@@ -49,6 +53,10 @@ func newSystem(m *Model, r *Rules) *system {
 	if m.PreVote {
 		replicas.PreVote = kraft.All(m.Voters)
 	}
+	if m.Transfer {
+		replicas.Start, replicas.Parts = kraft.StartTransfer, snapshotParts
+		replicas.Epochs, replicas.Records, replicas.Snapshots = 2, 2, 1 // for the steps that lead there
+	}
 	s := &system{model: m, rules: r, inner: kraft.NewSystem(replicas, kraft.Variant{})}
 	s.ctx = kraft.Ctx{Rules: &r.Replica, Voters: replicas.VoterSet()}
 	s.constants, s.info = s.ctx, *s.inner.Info()
@@ -58,6 +66,7 @@ func newSystem(m *Model, r *Rules) *system {
 	s.info.Budgets = []contract.BudgetInfo{
 		{}, {Name: "client records", Limit: m.Records}, {Name: "crashes", Limit: m.Crashes}, {Name: "cut links", Limit: m.Cuts},
 		{Name: "delays", Limit: m.Delays}, {Name: "missed ticks", Limit: m.Drift}, {Name: "stalls", Limit: m.Stalls},
+		{Name: "resignations", Limit: m.Resignations},
 	}
 	s.info.Hides = []string{
 		"Election timeouts are fixed and distinct, ascending or descending. The model omits other random timeouts.",
@@ -116,6 +125,8 @@ func (s *system) try(n *Node, a kraft.ActionID, args kraft.Args, out *steps) boo
 		return true
 	case len(sent) > 0:
 		next.Asked, next.Awaited = next.Asked.With(args.Dst), args.Dst
+	case args.Dst != kraft.Nobody: // time must pass even if an edited action sends nothing
+		next.Asked = next.Asked.With(args.Dst)
 	}
 	s.add(n, &next, a, args, sent, out)
 	return true
@@ -128,7 +139,7 @@ var expired = []kraft.ActionID{
 
 // due emits the next step that a node must take in its turn, and reports whether there is one.
 func (s *system) due(n *Node, out *steps) bool {
-	if s.try(n, kraft.ActionFlush, kraft.Args{UpTo: n.Log.End()}, out) {
+	if s.try(n, kraft.ActionFlush, kraft.Args{UpTo: n.Log.End()}, out) || s.try(n, kraft.ActionInstallSnapshot, kraft.Args{}, out) {
 		return true
 	}
 	if s.try(n, kraft.ActionBecomeLeader, kraft.Args{}, out) || s.try(n, kraft.ActionAppendLeaderChange, kraft.Args{}, out) ||
@@ -146,6 +157,12 @@ func (s *system) due(n *Node, out *steps) bool {
 		args := kraft.Args{Dst: kraft.ID(i + 1)}
 		if n.Awaited != kraft.Nobody || (n.Asked | n.Cut).Has(args.Dst) {
 			continue
+		}
+		if s.model.Resignations > 0 && s.try(n, kraft.ActionSendEndQuorumEpoch, args, out) {
+			return true
+		}
+		if s.try(n, kraft.ActionSendFetchSnapshot, args, out) {
+			return true
 		}
 		if s.try(n, kraft.ActionSendVoteRequest, args, out) || s.try(n, kraft.ActionSendFetch, args, out) ||
 			(s.model.Lease > 0 || n.End[i] == kraft.Unknown || !n.Fetchers.Has(args.Dst) && n.Timer < s.model.FetchTimeout) && s.try(n, kraft.ActionSendBeginQuorumEpoch, args, out) {
@@ -183,6 +200,10 @@ func (s *system) Local(n *Node, b contract.Budget, out *steps) {
 	case budgetStalls:
 		if idle && n.Role == kraft.Follower && n.Timer > 0 && n.Promise == 0 {
 			s.try(n, kraft.ActionBecomeProspective, kraft.Args{}, out)
+		}
+	case budgetResignations:
+		if idle && n.Timer > 0 {
+			s.try(n, kraft.ActionResign, kraft.Args{}, out)
 		}
 	case budgetCuts:
 		for id := n.ID + 1; int(id) <= s.model.Voters; id++ {
@@ -250,6 +271,9 @@ func (s *system) Deliver(n *Node, m *kraft.Msg, out *steps) {
 	a := kraft.HandlerOf(m)
 	for count := int64(n.Log.End()); count >= 0; count-- { // a fetch returns all available records
 		args := kraft.Args{Count: count}
+		if a == kraft.ActionHandleFetchSnapshotRequest {
+			args = kraft.Args{Size: snapshotParts, Bytes: min(count, 1)}
+		}
 		sent, ok := s.take(&next, a, m, args)
 		if !ok {
 			continue
@@ -259,6 +283,9 @@ func (s *system) Deliver(n *Node, m *kraft.Msg, out *steps) {
 			s.promise(&next)
 		case current && next.Role == kraft.Leader && n.Asked.Has(m.Src):
 			next.Lease[m.Src.Index()] = s.rules.LeaseLeft(s.model.Lease, n.Age)
+		}
+		if a == kraft.ActionHandleEndQuorumEpochRequest {
+			next.hearResignation(m)
 		}
 		if s.model.FastFailover {
 			s.giveWay(&next, m, sent)
