@@ -30,7 +30,8 @@ func startAPIServer(t *testing.T, mode string) apiServer {
 	start(t, "etcd", "--data-dir", dir+"/etcd", "--unsafe-no-fsync", "--listen-client-urls", etcd, "--advertise-client-urls", etcd, "--listen-peer-urls", peer)
 	server := start(t, "kube-apiserver", "--etcd-servers", etcd, "--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none", "--secure-port", port,
 		"--tls-cert-file", certificate, "--tls-private-key-file", keyFile, "--token-auth-file", write(t, dir, "tokens", "test,test,1,system:masters\n"),
-		"--service-account-key-file", certificate, "--service-account-signing-key-file", keyFile, "--service-account-issuer=test", "--service-cluster-ip-range=10.0.0.0/24")
+		"--service-account-key-file", certificate, "--service-account-signing-key-file", keyFile, "--service-account-issuer=test", "--service-cluster-ip-range=10.0.0.0/24",
+		"--kubelet-preferred-address-types=InternalIP")
 	t.Setenv("HOME", dir)
 	t.Setenv("KUBECONFIG", write(t, dir, "kubeconfig", fmt.Sprintf(`{"apiVersion": "v1", "kind": "Config", "current-context": "c",
 		"clusters": [{"name": "c", "cluster": {"server": "https://%s", "certificate-authority": %q}}], "users": [{"name": "u", "user": {"token": "test"}}],

@@ -108,9 +108,11 @@ func startKubernetes(t *testing.T, dnsSeconds int) *kubernetes {
 		"--controllers=statefulset,job,disruption,endpointslice,serviceaccount,garbagecollector,nodelifecycle,persistentvolume-binder,pvc-protection")
 	start(t, "kube-scheduler", config, "--leader-elect=false", "--secure-port=0")
 	k.cacheDNS(dnsSeconds)
+	// For kubectl logs, the API server calls the kubelet without a certificate. Nothing outside these namespaces can reach it.
 	start(t, "kubelet", config, "--node-ip", nodeIP, "--config", write(t, dir, "kubelet.json", `{"apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConfiguration",
 		"featureGates": {"KubeletInUserNamespace": true}, "cgroupsPerQOS": false, "enforceNodeAllocatable": [], "failSwapOn": false, "failCgroupV1": false, "makeIPTablesUtilChains": false,
 		"localStorageCapacityIsolation": false, "resolvConf": "", "evictionHard": {"memory.available": "1Ki"}, "imageGCHighThresholdPercent": 100,
+		"authentication": {"anonymous": {"enabled": true}}, "authorization": {"mode": "AlwaysAllow"},
 		"clusterDNS": ["`+nodeIP+`"], "clusterDomain": "cluster.local", "containerRuntimeEndpoint": "unix:///run/containerd/containerd.sock"}`))
 	run(t, "kubectl", "wait", "--for=create", "node/"+nodeName, "--timeout=3m")
 	run(t, "kubectl", "wait", "--for=condition=Ready", "node/"+nodeName, "--timeout=3m")
