@@ -1,4 +1,5 @@
-# The daily targets. `make help` lists all. `build`, `check` and `test` need only Go and make.
+# The daily targets. `make help` also lists the others, except the parts of lint and check-deep.
+# `build`, `check` and `test` need only Go and make.
 
 .DEFAULT_GOAL := help
 

@@ -9,10 +9,17 @@ import (
 	"github.com/quorate/quorate/spec/leadership"
 )
 
+// onlyInGo lists the fields of a model for which the TLA+ version has no constant. That version has only Kafka's rules, a fixed
+// replication factor, the exemptions of the properties, and followers that fetch in one step.
+var onlyInGo = []string{"Followers", "Delays", "TruncatesOnFetch", "Resizes", "KeepsOffline", "Resumes", "Strict", "Spare"}
+
 // leadershipModel returns the named partition leadership model, or nil if the TLA+ version does not have it.
 func leadershipModel(name string) *leadership.Model {
 	for i := range leadership.Models {
-		if m := &leadership.Models[i]; m.Name == name && !m.Followers && !m.Resizes && !m.KeepsOffline && !m.Strict && m.Spare == 0 {
+		m := &leadership.Models[i]
+		changesReplicas := m.Resizes || m.Spare > 0
+		changesRules := m.Followers || m.KeepsOffline || m.Strict
+		if m.Name == name && !changesReplicas && !changesRules {
 			return m
 		}
 	}
@@ -41,7 +48,7 @@ func leadershipConfig(m *leadership.Model, property, override string) string {
 			}
 			fmt.Fprintf(&b, "  %s = {%s}\n", name, strings.Join(ids, ", "))
 		default:
-			if !contains(words, name) && !contains([]string{"Followers", "Delays", "TruncatesOnFetch", "Resizes", "KeepsOffline", "Resumes", "Strict", "Spare"}, name) {
+			if !contains(words, name) && !contains(onlyInGo, name) {
 				fmt.Fprintf(&b, "  %s = %s\n", name, value(f))
 			}
 		}

@@ -37,14 +37,14 @@ func format(v any) string { return value.Format(reflect.ValueOf(v)) }
 
 // kindOf returns the function that finds the kind of a message, or nil if messages of this type have none.
 func kindOf[M any]() func(*Envelope[M]) reflect.Value {
-	const body = 2 // the index of the field
-	t, index := reflect.TypeFor[M](), []int{body}
+	body, _ := reflect.TypeFor[Envelope[M]]().FieldByName("Body")
+	t, index := body.Type, body.Index
 	isNumber := reflect.Zero(t).CanInt() || reflect.Zero(t).CanUint()
-	switch {
-	case t.Kind() == reflect.String, isNumber && t.PkgPath() != "" && t != reflect.TypeFor[Actor]():
-	case t.Kind() == reflect.Struct && isKind(t, machine.KindField(t)):
+	isEnum := isNumber && t.PkgPath() != "" && t != reflect.TypeFor[Actor]()
+	isOwnKind := t.Kind() == reflect.String || isEnum
+	if t.Kind() == reflect.Struct && isKind(t, machine.KindField(t)) {
 		index = append(index, machine.KindField(t)...)
-	default:
+	} else if !isOwnKind {
 		return nil
 	}
 	return func(e *Envelope[M]) reflect.Value { return value.FieldAt(reflect.ValueOf(e).Elem(), index) }

@@ -28,9 +28,13 @@ func (r *Result) WriteSummary(w io.Writer) error {
 	for _, c := range r.Properties {
 		if slices.Contains(untested, c.Name) {
 			continue
-		} else if c.Kind != "sometimes" {
+		}
+		if c.Kind != "sometimes" {
 			guarantees = append(guarantees, c.Name)
-		} else if goals++; c.Verdict == "reached" {
+			continue
+		}
+		goals++
+		if c.Verdict == "reached" {
 			reached++
 		}
 	}

@@ -135,9 +135,9 @@ func TestRemarksAreComments(t *testing.T) {
 // Readers cannot order hashes. So a release's commit stands only in the table of versions and in that of formats.
 func TestManualNamesVersions(t *testing.T) {
 	t.Chdir(root)
-	install, err := os.ReadFile("docs/install.md")
+	upgrade, err := os.ReadFile("docs/upgrade.md")
 	require.NoError(t, err)
-	row := regexp.MustCompile(`(?m)^\| commit \| (.*) \|$`).FindStringSubmatch(string(install))
+	row := regexp.MustCompile(`(?m)^\| commit \| (.*) \|$`).FindStringSubmatch(string(upgrade))
 	require.NotNil(t, row)
 	commit := regexp.MustCompile(strings.ReplaceAll(row[1], " ", ""))
 	formats := regexp.MustCompile(`(?s)\n## Formats\n.*?\n## `)

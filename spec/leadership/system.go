@@ -175,7 +175,10 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 		for l := range m.model.Brokers {
 			if !m.model.Followers {
 				give(b, Fetch, l, m.fetch(&t, b, l))
-			} else if give(b, Fetch, l, m.request(&t, b, l, false)); m.model.Delays > 0 {
+			} else {
+				give(b, Fetch, l, m.request(&t, b, l, false))
+			}
+			if m.model.Followers && m.model.Delays > 0 {
 				budget(b, Fetch, l|1<<4, &t.Delays, m.model.Delays, boundDelays, m.request(&t, b, l, true))
 			}
 			budget(b, AskISR, l, &t.Alters, m.model.Alters, boundAlters, m.ask(&t, b, l))

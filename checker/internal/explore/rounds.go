@@ -277,8 +277,11 @@ func (w *worker) receive(a *arrival, n int) {
 	}
 	if w.run.numbers != nil {
 		w.run.numbers.adopt(a.from, k.states.Prefix(n), k.fps[:n], k.tags[:n])
-	} else if w.hashRing(n); w.run.wide {
-		w.tagRing(n)
+	} else {
+		w.hashRing(n)
+		if w.run.wide {
+			w.tagRing(n)
+		}
 	}
 	w.insert(n, false)
 }

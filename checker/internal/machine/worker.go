@@ -239,7 +239,10 @@ func (w *Worker) successor(s *Step) State {
 	if w.spent || w.scratch.Normalized || w.deep && w.d.codec.Unordered() { // Decoding also sorts collections and makes nil maps.
 		w.scratch.Role = afterRole
 		w.scratch.Decode(s.State, w.codec, w.after)
-	} else if w.assign(w.after, w.work); w.deep {
+		return w.after
+	}
+	w.assign(w.after, w.work)
+	if w.deep {
 		w.scratch.Detach(w.codec, w.after)
 	}
 	return w.after

@@ -12,7 +12,7 @@ const (
 	BySetting
 )
 
-// harm returns the worst harm of a cause. That of a fault in one node is less if the node is no voter.
+// harm returns the worst harm that a cause can do, on whichever node.
 func (c Cause) harm() Harm {
 	switch c {
 	case Unreachable, BrokerFenced, BrokerStalled, DepartedNode:

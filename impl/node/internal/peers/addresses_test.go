@@ -27,19 +27,20 @@ func TestCandidates(t *testing.T) {
 	require.Equal(t, []string{"voter:1", "voter:1"}, failAll(2), "a static voter has one address")
 
 	b.SetVoters(map[core.ReplicaID]string{1: "voter:1"}, true)
-	require.Equal(t, []string{"voter:1", "announced:1", "server:1", "voter:1"}, failAll(4))
-	require.Equal(t, "voter:1", b.Likeliest(1))
+	require.Equal(t, []string{"voter:1", "announced:1", "server:1", "voter:1"}, failAll(4),
+		"a dynamic voter's addresses are tried in turn, except older announcements")
+	require.Equal(t, "voter:1", b.Likeliest(1), "failures alone make no other address likelier")
 	b.served(1, "announced:1")
 	b.failed(1, "voter:1", 0)
 	b.failed(1, "announced:1", time.Hour)
 	b.SetVoters(map[core.ReplicaID]string{1: "voter:1", 2: "other:1"}, true)
-	require.Equal(t, "announced:1", b.Likeliest(1))
+	require.Equal(t, "announced:1", b.Likeliest(1), "an address that has served outlasts a brief failure, and a change of other voters")
 
 	b.SetVoters(map[core.ReplicaID]string{1: "moved:1"}, true)
 	require.Equal(t, "other:1", b.Addr(2), "a removed voter may lead")
 	for id := range core.ReplicaID(3 * maxReplicas) {
 		b.Announce(id, wire.Endpoint{Host: "invented", Port: 1})
 	}
-	require.LessOrEqual(t, len(b.replicas), maxReplicas)
-	require.Equal(t, "moved:1", b.Addr(1))
+	require.LessOrEqual(t, len(b.replicas), maxReplicas, "announcements cannot fill the memory")
+	require.Equal(t, "moved:1", b.Addr(1), "announcements displace no voter's address")
 }
