@@ -12,7 +12,7 @@ import (
 
 // inMounts runs a script with mounts of its own, and an empty directory as $dir.
 func inMounts(t *testing.T, script string) (string, error) {
-	const prelude = `dir="$1/data dir"; mkdir "$dir"; trap 'set +e; umount -q "$dir"; chattr -i "$dir"' EXIT; `
+	const prelude = `dir="$1/data dir"; mkdir "$dir"; trap 'set +e; umount -q "$dir"; chattr -R -i "$dir"' EXIT; `
 	out, err := exec.Command("unshare", "--mount", "sh", "-ec", prelude+script, "sh", t.TempDir()).CombinedOutput()
 	return string(out), err
 }
@@ -35,7 +35,9 @@ func TestProtectMountPoint(t *testing.T) {
 		"a volume bound on itself":   {mount + bind + protect + unmount + unmount, "^protected"},
 		"no volume":                  {protect, "^writable"},
 		"no volume, bound on itself": {bind + protect + unmount, "^writable"},
-		"a hidden copy":              {`touch "$dir/old"; ` + mount + protect + unmount, "hides files.*\nfailed\nwritable"},
+		"a hidden copy":              {`touch "$dir/old"; ` + mount + protect + unmount, "hides files.*\n.*/old\nprotected"},
+		"a hidden directory":         {`mkdir "$dir/d"; ` + mount + protect + unmount + `touch "$dir/d/f" && exit; `, "not permitted\nprotected"},
+		"a bound subdirectory":       {`mkdir "$dir/d"; mount --bind "$dir/d" "$dir"; ` + protect + unmount, "^writable"},
 	} {
 		out, err := inMounts(t, c.script+probe)
 		require.NoError(t, err, "%s: %s", name, out)

@@ -156,12 +156,13 @@ func formatInterrupted(fsys fs.FS, dir string) bool {
 	return !slices.ContainsFunc(files, func(name string) bool { return !metadata.ZeroID.Owns(name) })
 }
 
-// allEmpty reports whether the directories are missing, or hold only the entries of a new volume and a leftover vote.
+// allEmpty reports whether the directories are missing, or hold only the entries of a new volume and a leftover vote or refusal.
 func allEmpty(fsys fs.FS, dirs []string) bool {
 	for _, dir := range dirs {
 		entries, err := fsys.List(dir)
 		if err != nil && !errors.Is(err, os.ErrNotExist) || slices.ContainsFunc(entries, func(name string) bool {
-			return name != "lost+found" && !strings.HasPrefix(name, ".") && !supervisor.IsVoteFile(name)
+			isLeftover := supervisor.IsVoteFile(name) || name == supervisor.RefusedFile
+			return name != "lost+found" && !strings.HasPrefix(name, ".") && !isLeftover
 		}) {
 			return false
 		}

@@ -63,7 +63,7 @@ func (p *program) Configure(previous *node.Node) (cfg node.Config, heal recovery
 	}
 	p.reset(previous)
 	if p.metrics != "" && p.http.listener == nil {
-		if err := p.supervisor.CheckPorts(p.metrics); err != nil {
+		if err := p.supervisor.CheckPort(p.metrics, p.node.ListenAddrs()); err != nil {
 			return p.node, heal, fmt.Errorf("metrics: %w", err)
 		}
 	}

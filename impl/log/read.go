@@ -157,20 +157,3 @@ func (l *Log) BytesFrom(offset int64) (bytes int64) {
 	}
 	return bytes - int64(from[0].index[from[0].find(offset)].pos)
 }
-
-// ChecksumBefore returns the CRC of the batch of an epoch that ends at an offset, or 0 if the log has no such batch. It reads
-// no file, so damage since the batch was checked does not change the result.
-func (l *Log) ChecksumBefore(end int64, epoch int32) uint32 {
-	l.mu.RLock()
-	defer l.mu.RUnlock()
-	last := end - 1
-	if found, known := l.epochOf(last); !known || found != epoch || last < l.start.offset {
-		return 0
-	}
-	s := l.segmentOf(last)
-	i := l.segments[s].find(last)
-	if l.batchEnd(s, i) != end {
-		return 0
-	}
-	return l.segments[s].checksums[i]
-}

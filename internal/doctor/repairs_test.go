@@ -171,5 +171,14 @@ func TestOtherHistory(t *testing.T) {
 		got, text := outcome(t, examine(t, disks{"1.log": kraftdLog(t, false, "a") + kraftdLine(1, 30, line) + kraftdLine(1, 32, line)}))
 		assert.Equal(t, "other-history", got, text)
 		assert.Contains(t, text, "Two clusters were created with one id")
+		assert.Equal(t, strings.Contains(line, "replica=3"), strings.Contains(text, "node 1 and node 3 have"), text)
+	}
+}
+
+func TestWrongDirectory(t *testing.T) {
+	for _, problem := range []string{"/d is formatted to create a quorum, but", "/d now holds another directory than"} {
+		line := kraftdLine(1, 30, fmt.Sprintf("level=ERROR msg=stopped error=%q", problem))
+		got, text := outcome(t, examine(t, disks{"1.log": kraftdLog(t, false, "a") + line}))
+		assert.Equal(t, "not-formatted", got, text)
 	}
 }

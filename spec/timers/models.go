@@ -20,7 +20,7 @@ type Model struct {
 	FetchTimeout, ElectionTimeout uint8
 	// Lease is how long a confirmed heartbeat lets a leader serve reads. 0 disables lease reads.
 	Lease uint8
-	// Deadline is how long the quorum may be without a leader.
+	// Deadline is how long the quorum may be without a leader. Some are tight, so raise it with any other constant.
 	Deadline uint8
 	// MaxDelay is how long one exchange may take, and Delays how many ticks all exchanges may take together.
 	MaxDelay, Delays uint8

@@ -126,6 +126,11 @@ func TestAfterARefusal(t *testing.T) {
 			remove(t, m, file)
 			assert.Contains(t, restart(t, m, 5*time.Second), "is Leader")
 		},
+		"only the refusal is left": func(t *testing.T, w *world, m *member) {
+			emptyExcept(t, m, supervisor.RefusedFile)
+			restart(t, m, 15*time.Second)
+			assertVote(t, w, m)
+		},
 		"the node lists only itself": func(t *testing.T, _ *world, m *member) {
 			m.list = m.list[:1]
 			assert.Contains(t, restart(t, m, 5*time.Second), secondFounder)

@@ -28,14 +28,14 @@ func (s *Supervisor) CountRepair() { s.repairs.Add(1) }
 
 // Close stops the node for good, and ends any repair or wait. A leader resigns first.
 func (s *Supervisor) Close() error {
-	s.close(node.ErrStopped)
+	s.abandon(node.ErrStopped)
 	<-s.done
 	return s.err
 }
 
 // Fail stops the node for good, with an error. The first node must have started.
 func (s *Supervisor) Fail(err error) {
-	s.close(err)
+	s.abandon(err)
 	s.Node().Fail(err)
 }
 
@@ -55,6 +55,9 @@ func (s *Supervisor) isDone() bool {
 func (s *Supervisor) Err() error {
 	if s.isDone() {
 		return s.err
+	}
+	if s.guards.failure() != nil { // the node may wait for its volume, and its program must not exit meanwhile
+		return nil
 	}
 	if n := s.Node(); n != nil && !n.NeedsRepair() && !needsRestart(n.Err()) {
 		return n.Err()

@@ -1,6 +1,7 @@
 package supervisor_test
 
 import (
+	"syscall"
 	"testing"
 	"time"
 
@@ -106,4 +107,28 @@ func TestRepairBesideEmptiedLogDirectory(t *testing.T) {
 		assertVote(t, w, m)
 		assert.True(t, fs.Exists(m.computer.Disk(), second+"/"+metaprops.FileName))
 	})
+}
+
+// A process that exited would be restarted on the copy.
+func TestDetachedVolumeRevealsOldCopy(t *testing.T) {
+	for name, end := range map[string]func(*testing.T, *member){
+		"the volume returns":  func(t *testing.T, m *member) { require.NoError(t, m.computer.Exchange(dataDir, volume)) },
+		"the node is stopped": func(_ *testing.T, m *member) { m.process.Signal(syscall.SIGTERM) },
+	} {
+		eachProgram(t, name, func(t *testing.T, w *world, start program) {
+			m := alone(t, w, start)
+			m.process.Kill()
+			copyDir(t, m, volume, dataDir)
+			startBriefly(t, start, m)
+			before, logged := tree(t, m.computer.Disk(), volume), len(m.output())
+			require.NoError(t, m.computer.Exchange(dataDir, volume))
+			time.Sleep(time.Minute)
+			assert.Contains(t, m.output()[logged:], "waits for the volume")
+			assert.NotContains(t, m.output()[logged:], ended)
+			assert.Equal(t, before, tree(t, m.computer.Disk(), dataDir))
+			end(t, m)
+			time.Sleep(3 * time.Second)
+			assert.Contains(t, m.output()[logged:], ended)
+		})
+	}
 }

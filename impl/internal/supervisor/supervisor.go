@@ -11,7 +11,8 @@
 // The supervisor keeps the sockets and the locks that the phases have opened (holdings.go). Whenever no replica serves, a
 // [node.Standby] does, with the same access rules. creation.go has the phase empty, and discovery.go the next.
 // founder.go refuses to start a second first voter, and files.go lists the files that decide a start.
-// In every phase, guard.go stops a node whose path has come to lead to another formatted directory.
+// In every phase, guard.go stops a node whose path has come to lead to another formatted directory. If that is an old copy,
+// oldcopy.go keeps the process from exiting.
 package supervisor
 
 import (
@@ -19,10 +20,10 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"slices"
 	"sync/atomic"
 	"time"
 
+	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/recovery"
 )
@@ -64,18 +65,22 @@ type Supervisor struct {
 	guards   guards
 	watchers []*watcher
 
-	// closing ends when the user stops the node, and done when no further node will start.
-	closing context.Context
-	close   context.CancelCauseFunc
-	done    chan struct{}
-	err     error // set before done is closed
-	current atomic.Pointer[incarnation]
-	status  atomic.Pointer[Status]
-	repairs atomic.Uint64
+	// abandoned ends when the user stops the node, closing also when a guard does, and done when no further node will start.
+	abandoned context.Context
+	abandon   context.CancelCauseFunc
+	closing   context.Context
+	close     context.CancelCauseFunc
+	done      chan struct{}
+	err       error // set before done is closed
+	current   atomic.Pointer[incarnation]
+	status    atomic.Pointer[Status]
+	repairs   atomic.Uint64
 
 	// These fields belong to the goroutine that starts the nodes.
 	cfg     node.Config // of the current start
 	standby *node.Standby
+	// lastDirectory is the directory id of the latest node.
+	lastDirectory metaprops.DirectoryID
 	// wasRefused keeps a founder's refusal through a shortage, which may prevent its [RefusedFile].
 	wasRefused bool
 }
@@ -90,7 +95,8 @@ type incarnation struct {
 // which the program must open the node's files, sockets and locks. dirs are its directories besides cfg.Dir.
 func New(cfg *node.Config, p Program, dirs ...string) *Supervisor {
 	s := &Supervisor{program: p, log: cmp.Or(cfg.Logger, slog.Default()).With("node", int(cfg.ID)), done: make(chan struct{})}
-	s.closing, s.close = context.WithCancelCause(context.Background())
+	s.abandoned, s.abandon = context.WithCancelCause(context.Background())
+	s.closing, s.close = context.WithCancelCause(s.abandoned)
 	s.status.Store(&Status{Why: "starts"})
 	s.held = hold(cfg, append(dirs, cfg.Dir), s.closeStandby)
 	s.guards = guardDirs(cfg, s.held.dirs, s.close)
@@ -110,7 +116,11 @@ func (s *Supervisor) Start(ctx context.Context) error {
 		s.finish(err)
 		return cmp.Or(s.guards.failure(), err)
 	}
-	go func() { s.finish(s.supervise(n)) }()
+	go func() {
+		err := s.supervise(n)
+		s.outlastOldCopy()
+		s.finish(err)
+	}()
 	return nil
 }
 
@@ -195,8 +205,11 @@ func (s *Supervisor) attempt(ctx context.Context, previous *node.Node, repaired 
 			return nil, err
 		}
 	}
-	if err := s.CheckPorts(cfg.ListenAddrs()...); err != nil {
-		return nil, err
+	addrs := cfg.ListenAddrs()
+	for i, addr := range addrs {
+		if err := s.CheckPort(addr, addrs[:i]); err != nil {
+			return nil, err
+		}
 	}
 	if cfg.Repair {
 		options.Trouble = func(text string) { s.impair(node.CauseDamage, text) }
@@ -230,6 +243,7 @@ func (s *Supervisor) use(n *node.Node, repaired bool) {
 	for _, g := range s.guards {
 		g.started()
 	}
+	s.lastDirectory = metaprops.DirectoryID(s.cfg.Directory)
 	before := s.current.Swap(&incarnation{n, make(chan struct{})})
 	s.report(Status{})
 	s.program.Started(n)
@@ -292,17 +306,6 @@ func (s *Supervisor) closeStandby() {
 		s.standby.Close()
 		s.standby = nil
 	}
-}
-
-// CheckPorts fails if the node could not listen on an address, so that a start fails before it has changed a file. If
-// another process has a directory too, that is the better explanation, and the lock will give it.
-func (s *Supervisor) CheckPorts(addrs ...string) error {
-	for _, addr := range addrs {
-		if err := s.held.canListen(addr); err != nil && !slices.ContainsFunc(s.guards, (*guard).isLockedByOther) {
-			return err
-		}
-	}
-	return nil
 }
 
 // Listen opens the node's sockets now, so that Prepare can fail for a port in use before it writes anything.

@@ -285,6 +285,10 @@ func (d *diagnoser) namedCauses() {
 			}
 		case diagnosis.OtherHistory:
 			f.Blame() // both sides report it, and either may have the wrong log
+			if strings.Contains(text, " replica=") {
+				refused := int32(logline.NumberAfter(text, " replica="))
+				f.Summary = strings.Replace(f.Summary, "a peer", diagnosis.Nodes(refused), 1)
+			}
 		case diagnosis.LostRecords:
 			f.Blame() // the node that reports it has the records
 			if strings.Contains(text, "inconsistent with current leader") {

@@ -27,15 +27,10 @@ type acceptance struct {
 	epoch core.Epoch
 }
 
-// checksumFor returns the checksum of this node's batch before the position of a Fetch, or 0 if it has none there.
-func (l *stepper) checksumFor(fetch *core.Message) uint32 {
-	return l.cfg.Driver.Log().ChecksumBefore(int64(fetch.Offset), int32(fetch.LastEpoch))
-}
-
 // addChecksum completes a request that is about to be sent to a peer.
 func (l *stepper) addChecksum(peer core.ReplicaID, m *core.Message) {
 	if m.Kind == core.Fetch && l.accepted != (acceptance{l.pool.Conn(peer, m.Pipelined).Name, m.Epoch}) {
-		m.LastChecksum = l.checksumFor(m)
+		m.LastChecksum = l.cfg.Driver.Log().ChecksumBefore(int64(m.Offset), int32(m.LastEpoch))
 	}
 }
 
@@ -48,8 +43,7 @@ func (l *stepper) hasOtherHistory(m *core.Message) bool {
 	if s := l.replica.State(); s.Role != core.Leader || s.Epoch != m.Epoch {
 		return false
 	}
-	own := l.checksumFor(m)
-	return own != 0 && own != m.LastChecksum
+	return l.cfg.Driver.Log().Contradicts(int64(m.Offset), int32(m.LastEpoch), m.LastChecksum)
 }
 
 // refuseHistory answers such a Fetch.

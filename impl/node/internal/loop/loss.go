@@ -16,6 +16,7 @@ type LossError struct {
 
 func (e *LossError) Error() string {
 	return fmt.Sprintf("%s: offsets %d to %d are committed, but replica %d, the leader of epoch %d, lacks them: most voters have lost their disks, or were not voters before. "+
+		"Or else this disk is left from an earlier cluster with the same id, so compare the copies first (quorate metadata check). "+
 		"Nothing was truncated, and this may be the only copy of the records. To keep them, stop all voters and rebuild the quorum from this directory (docs/recovery.md); "+
 		"to discard them, replace this node like a lost disk",
 		e.Dir, e.From, e.To, e.Leader, e.Epoch)

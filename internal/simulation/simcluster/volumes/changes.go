@@ -25,13 +25,18 @@ func (r *run) makeCopies() {
 	for _, c := range r.plan.changes {
 		n, dir := r.Node(c.node), spareDir(c.action)
 		switch c.action {
-		case olderCopy, hiddenCopy:
+		case olderCopy, hiddenCopy, revealCopy:
 			r.Must(simhost.Copy(n.Computer.Disk(), dir, n.Computer.Disk(), simcluster.DataDir))
 		case otherNode:
 			next := r.Node(c.node%r.plan.voters + 1)
 			r.Must(simhost.Copy(n.Computer.Disk(), dir, next.Computer.Disk(), simcluster.DataDir))
 			r.watch(n, dir)
 		}
+	}
+	if r.plan.has(is(revealCopy)) {
+		r.WhileStopped(func() {})
+		r.Until("restart on the volumes", r.program.allVote)
+		r.acknowledged = append(r.acknowledged, r.commit())
 	}
 }
 

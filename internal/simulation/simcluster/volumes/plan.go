@@ -69,6 +69,8 @@ const (
 	// the files of an earlier cluster with the same id.
 	hiddenCopy action = "mount-late-over-old-copy"
 	leftover   action = "start-on-earlier-cluster"
+	// revealCopy is unmount for a mount point that has the copy of an earlier process.
+	revealCopy action = "unmount-over-old-copy"
 )
 
 func (a action) beginsWithPowerFailure() bool {
@@ -140,6 +142,13 @@ func (p plan) withLeftFiles(r simcluster.Random) plan {
 	c.action, c.restarts = leftover, true
 	if !p.library && p.voters > 1 && r.OneIn(2) {
 		p.changes = []change{c}
+		return p
+	}
+	if r.OneIn(3) {
+		for i := range p.changes {
+			p.changes[i].action, p.changes[i].restarts = revealCopy, true
+		}
+		p.election = 0 // a restart on the copy would be within a limit
 		return p
 	}
 	c.action, p.changes = hiddenCopy, nil
