@@ -351,7 +351,8 @@ const (
 	// last Fetch or FetchSnapshot response to Peer if that response may still be in transit, and otherwise 0.
 	InputResponse
 	// InputRequestFailed reports that the connection failed or closed, or that the response had a top-level error
-	// (Peer, Correlation, and Error for information). Refused is set if Peer's address refused the connection.
+	// (Peer, Correlation, and Error for information). Refused is set if Peer's address refused the connection,
+	// or closed it before the handshake.
 	InputRequestFailed
 	// InputDisconnected reports that Conn was closed. The core drops the connection's parked fetch.
 	InputDisconnected
@@ -398,6 +399,9 @@ const (
 	InputFetchServed
 	// InputTransferLeadership makes the leader resign in favor of the voter Peer, for Client.
 	InputTransferLeadership
+	// InputVoteStored reports that the OpPersist of a vote has just completed. It is optional, but without it the
+	// election timer does not allow for a slow disk.
+	InputVoteStored
 )
 
 // Input is an event that the replica handles in one Step.

@@ -125,4 +125,4 @@ func (r *Replica) describe() string {
 var inputNames = [...]string{"Tick", "Request", "Response", "RequestFailed", "Disconnected",
 	"Flushed", "Append", "Read", "Resign", "SnapshotTaken", "SnapshotVerified", "AdvanceLogStart",
 	"AddVoter", "VoterChecked", "RemoveVoter", "UpdateVoter", "Bootstrap", "ResponseArriving", "UpgradeKRaftVersion",
-	"FetchServed", "TransferLeadership"}
+	"FetchServed", "TransferLeadership", "VoteStored"}

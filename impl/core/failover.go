@@ -1,8 +1,42 @@
 package core
 
-// A follower whose leader has resigned or refuses connections does not wait for the fetch timeout. It grants pre-votes at
-// once, and stands in its turn. If two voters stand together, one gives way, since both would get their pre-votes and then
-// split the vote. The voter with the longer log goes on, or else the one with the lower id.
+// These rules shorten the time without a leader. A voter "stands" when it begins a pre-vote. The times are those of the
+// default election timeout, and scale with it.
+//
+// A follower loses its leader before the fetch timeout, and then grants pre-votes:
+//
+//  1. If the connection of its fetch closes, it connects again at once (requestFailed).
+//  2. If the leader refuses a connection, or closes it before the handshake, it stands in its turn (leaderRefuses).
+//  3. If the leader resigns, it stands in its turn at the latest (leaderResigns).
+//  4. If the leader denies a fetch, it waits 250 ms for a resignation (leaderDenies).
+//  5. A refused connection ends that wait (leaderRefuses).
+//  6. A transfer of the leadership replaces that wait by Kafka's delays (leaderResigns).
+//
+// One refused connection deposes no leader:
+//
+//  7. A voter asks the leader again before it uses its pre-votes (awaitsLeaderUntil).
+//  8. That request skips the first backoff of its connection (skipFirstWait in package peers).
+//  9. The leader's rejection ends the pre-vote (rejected).
+//
+// Only one voter should become a candidate, since two would split the vote:
+//
+//  10. The voters' turns are 10 ms apart, in the order of the voter set (turn).
+//  11. A voter that stands gives way for 100 ms to a rival with a longer log, or else a lower id (giveWay).
+//  12. It also gives way to a rival that has rejected it (giveWay).
+//  13. A follower that is about to stand gives way to any rival whose pre-vote it grants (giveWay).
+//  14. But it keeps its turn if the rival is near enough to ask for votes before that (turnLeavesTimeForRival).
+//  15. A voter gives way to the same rival at most twice in a row (maxYields).
+//
+// A failed attempt is repeated soon, and a slow one is not interrupted:
+//
+//  16. A voter without a leader that rejects a shorter log stands in its turn (standInstead).
+//  17. A voter that is rejected stands again early, at most twice (retryEarly).
+//  18. Storing a vote extends the election timer by three times the duration of that store (voteStored).
+//
+// A winner that nobody can connect to resigns (expectFirstFetches):
+//
+//  19. It resigns one fetch timeout after a majority has learned of it.
+//  20. It resigns after about 0.3 s if the others can elect a leader without it.
 //
 // For example, with default timeouts, leader 3 is killed when only voter 2 has its last record:
 //
@@ -21,9 +55,6 @@ type suspicion struct {
 	sign   sign
 	// failedAgain is set if another request to the leader has failed since the sign.
 	failedAgain bool
-	// isChosen is set if the leader transfers its leadership to this replica.
-	isChosen bool
-	retries  int // of lost pre-votes
 	// roundTrip is the time that a refused connection has taken.
 	roundTrip Ticks
 }
@@ -47,7 +78,8 @@ type yields struct {
 // maxYields limits the delay by a rival that keeps asking, but cannot win. One is too few among distant voters.
 const maxYields = 2
 
-// maxRetries limits the early repetitions of a lost pre-vote. A voter that is cut off alone would otherwise never stop asking.
+// maxRetries limits the early retries until a replica has a leader again. Without a limit, a voter that is cut off from
+// the leader would never stop asking, and a candidate might never wait long enough for a slow voter.
 const maxRetries = 2
 
 // patience is the time that a rival gets to become a candidate. It is short, since the rival's disk may hang.
@@ -64,25 +96,13 @@ func (r *Replica) rank() Ticks {
 	return rank
 }
 
-// turn returns a delay that lets a nearby voter hear of those with a lower rank before it stands. It grows on a slow disk, where
-// a rival needs longer to store its vote, and a needless election costs more.
-func (r *Replica) turn() Ticks {
-	step := min(r.timeToStoreVote(), r.patience())
-	return r.rank()*max(step, r.cfg.ElectionTimeout/100, 1) + r.handicap()
-}
+// turn returns a delay that lets a nearby voter hear of those with a lower rank before it stands.
+func (r *Replica) turn() Ticks { return r.rank() * max(r.cfg.ElectionTimeout/100, 1) }
 
+// timeToStoreVote is a generous estimate, from the flushes of this replica's log.
 func (r *Replica) timeToStoreVote() Ticks {
 	const flushesPerVote = 4
 	return flushesPerVote * r.flushTime.latest
-}
-
-// handicap delays a former leader from which no majority has fetched. Votes travel on its own connections and its log is the
-// longest, so it could otherwise win again and again, and never commit.
-func (r *Replica) handicap() Ticks {
-	if r.lostQuorum && r.cfg.PreVote {
-		return r.cfg.ElectionTimeout / 2
-	}
-	return 0
 }
 
 // leaderRefuses handles a refused connection to the leader. That counts only once until the leader serves a fetch again, and
@@ -122,12 +142,11 @@ func (r *Replica) leaderResigns(preferred []ReplicaKey) {
 	isTransfer := len(preferred) == 1
 	switch {
 	case r.cfg.PreVote && !isTransfer:
-		delay = min(delay+r.handicap(), r.turn())
+		delay = min(delay, r.turn())
 	case r.suspicion.sign == deniedLeading:
 		r.follow.deadline = r.now + r.cfg.FetchTimeout // the chosen voter gets its full time
 	}
 	r.loseLeader(endedEpoch, delay)
-	r.suspicion.isChosen = isTransfer && preferred[0].matches(r.key())
 }
 
 func (r *Replica) rejectsPreVotes() bool { return r.cfg.PreVote && r.mayStand() && r.follow.fetched }
@@ -160,20 +179,21 @@ func (r *Replica) answeredPreVote(m *Message, granted bool) {
 	if rival < 0 || !r.mayStand() {
 		return
 	}
-	switch {
-	case granted:
+	if granted {
 		r.giveWay(rival, m)
-	case r.wasRejectedBy(rival):
-		// The rival's log is too short. It rejected this replica only because it still had a leader, so ask it again.
-		r.nominee.votes[rival] = unrecorded
-		if len(r.voters) > 3 && r.rank() > 1 { // others may wait for the same pre-vote, and would win it at the same moment
-			r.peers[rival].backoff = r.now + r.turn()
-		}
+	} else {
+		r.standInstead(rival)
+	}
+}
+
+// standInstead makes a voter without a leader stand in its turn, after it has rejected a rival's shorter log. It may be
+// the only one that can win, and the rival, which has lost the leader too, will now grant its pre-vote.
+func (r *Replica) standInstead(rival int) {
+	mayStillVote := r.role == Unattached && r.voted.ID == NoReplica
+	switch {
 	case r.role == Follower && r.suspicion.active:
-		// This replica has stood too early, and may be the only one that can win.
 		r.standAt(min(r.follow.deadline, r.now+r.turn()))
-	case r.role == Unattached && r.voted.ID == NoReplica:
-		// Likewise if the rival has deposed a leader, and then lost the election.
+	case mayStillVote, r.wasRejectedBy(rival):
 		r.standAt(min(r.electionDeadline, r.now+r.turn()))
 	}
 }
@@ -193,8 +213,6 @@ func (r *Replica) giveWay(rival int, m *Message) {
 		isInTheWay = hasLongerLog || m.From.ID < r.cfg.ID || r.wasRejectedBy(rival)
 	case Follower:
 		isInTheWay = r.follow.deadline < until && !r.turnLeavesTimeForRival()
-	case Unattached:
-		isInTheWay = r.electionDeadline < until
 	}
 	y := &r.peers[rival].yields
 	if r.now >= y.last+r.cfg.ElectionTimeout {
@@ -218,44 +236,47 @@ func (r *Replica) turnLeavesTimeForRival() bool {
 // rejected handles a voter's "no" to this replica's vote or pre-vote.
 func (r *Replica) rejected(by *peer) {
 	leaderIsBack := by.id == r.leader && r.suspicion.sign == refusedConnection
+	roundTrip := r.now - by.sent
 	switch {
 	case r.role == Prospective && leaderIsBack:
 		r.abandonPreVote() // the leader may need this voter's fetches to commit
-	case r.role == Prospective && r.hasStoodTooEarly():
-		r.suspicion.retries++
-		r.standAt(r.now + r.patience() + r.handicap())
-	case r.role == Candidate && r.cfg.PreVote && !r.hurried:
-		// Rivals that have not heard of each other in time may have split the vote. Each tries again early, after a
-		// different number of round trips, by when a winner would have announced itself. It does so only once,
-		// or else it might never wait long enough for a slow voter.
-		r.hurried = true
-		roundTrip := r.now - by.sent
-		r.electionDeadline = min(r.electionDeadline, r.now+r.patience()+2*r.rank()*roundTrip)
+	case r.nominee.retriesEarly: // several rejections in one round count once
+	case r.role == Prospective:
+		// The voter may not have noticed the loss of the leader yet.
+		r.retryEarly(roundTrip)
+	default:
+		// The vote may be split, so each candidate waits for a different number of round trips.
+		r.retryEarly(2 * r.rank() * roundTrip)
 	}
 }
 
-// hasStoodTooEarly reports whether a pre-vote after a refused connection cannot be won without the leader, and may be repeated.
-// Voters that wait for a slow flush notice the loss of the leader later. Among three voters, the other one is asked when it stands.
-func (r *Replica) hasStoodTooEarly() bool {
-	if r.suspicion.sign != refusedConnection || r.suspicion.retries == maxRetries || len(r.voters) <= 3 {
-		return false
-	}
-	possible := 0
-	for i, vote := range r.nominee.votes {
-		if vote != rejected && r.voters[i].ID != r.leader {
-			possible++
-		}
-	}
-	return possible < majority(len(r.voters))
-}
-
-// missedCandidate handles a later epoch in the answer to a pre-vote. Its candidate has not asked this replica, and so may reach
-// no majority. Unless it still asks or wins, this replica stands again early, once.
+// missedCandidate handles a pre-vote that is rejected with a later epoch. The candidate of that epoch has not asked this
+// replica, and so may reach no majority.
 func (r *Replica) missedCandidate(roundTrip Ticks) {
-	if r.hurried || !r.mayStand() {
+	r.retryEarly(storesPerElection * (roundTrip + r.timeToStoreVote()))
+}
+
+// retryEarly shortens the election timer after a rejection. rest is the time in which the current round may still
+// produce a winner.
+func (r *Replica) retryEarly(rest Ticks) {
+	if !r.cfg.PreVote || !r.mayStand() || r.earlyRetries == maxRetries {
 		return
 	}
-	r.hurried = true
-	restOfElection := 3 * (roundTrip + r.timeToStoreVote())
-	r.standAt(min(r.electionDeadline, r.now+restOfElection+r.patience()+r.turn()))
+	r.earlyRetries++
+	r.nominee.retriesEarly = true
+	r.electionDeadline = min(r.electionDeadline, r.now+rest+r.patience()+r.turn())
+}
+
+// storesPerElection counts the election states that are stored in a row: the candidate's, a voter's and the winner's.
+const storesPerElection = 3
+
+// voteStored gives an election the time to finish on disks as slow as this replica's, and drops the replica's own pre-vote.
+// Only a vote extends the timer. If each new epoch did, a candidate that cannot win could delay this replica for ever.
+func (r *Replica) voteStored() {
+	awaitsWinner := r.voted.ID != NoReplica && r.leader == NoReplica
+	if !awaitsWinner || r.electionDeadline == Never {
+		return
+	}
+	store := min(r.now-r.persistedAt, r.cfg.ElectionTimeout) // a disk that has hung once must not delay it for long
+	r.standAt(r.electionDeadline + storesPerElection*store)
 }

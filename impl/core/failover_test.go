@@ -63,9 +63,7 @@ func TestLeaderAcceptsConnectionsAgain(t *testing.T) {
 	g := caughtUp(t, nil).refuse(2)
 	g.untilStanding()
 	g.reply(2, Message{Leader: 2})
-	require.Zero(t, g.request(2, Fetch).Message.MaxWait, "an answer is wanted at once")
 	g.reply(2, Message{Leader: 2, HighWatermark: UnknownOffset})
-	require.Positive(t, g.request(2, Fetch).Message.MaxWait)
 	require.False(t, g.grantsPreVote(3, 2))
 	require.Equal(t, g.r.cfg.FetchTimeout, g.untilStanding())
 }
@@ -92,18 +90,18 @@ func TestDelayAfterResignation(t *testing.T) {
 
 func TestOneOfTwoRivalsGivesWay(t *testing.T) {
 	for name, c := range map[string]struct {
-		id                  ReplicaID
-		rivalEnd            Offset
-		rejectedEarlier     bool
-		givesWay, asksAgain bool
+		id              ReplicaID
+		rivalEnd        Offset
+		rejectedEarlier bool
+		standsAfter     Ticks
 	}{
-		"rival with a lower id":    {id: 3, rivalEnd: 2, givesWay: true},
+		"rival with a lower id":    {id: 3, rivalEnd: 2, standsAfter: 120},
 		"rival with a higher id":   {id: 1, rivalEnd: 2},
-		"rival with a longer log":  {id: 1, rivalEnd: 3, givesWay: true},
+		"rival with a longer log":  {id: 1, rivalEnd: 3, standsAfter: 110},
 		"rival with a shorter log": {id: 3, rivalEnd: 1},
 		// Kafka's voters never give way, so asking again would split the vote.
-		"late rival":                    {id: 1, rivalEnd: 2, rejectedEarlier: true, givesWay: true},
-		"late rival with a shorter log": {id: 1, rivalEnd: 1, rejectedEarlier: true, asksAgain: true},
+		"late rival":                    {id: 1, rivalEnd: 2, rejectedEarlier: true, standsAfter: 110},
+		"late rival with a shorter log": {id: 1, rivalEnd: 1, rejectedEarlier: true, standsAfter: 10},
 	} {
 		g, rival := caughtUp(t, withID(c.id)), 4-c.id
 		g.untilStanding()
@@ -111,8 +109,7 @@ func TestOneOfTwoRivalsGivesWay(t *testing.T) {
 			g.reply(rival, Message{Leader: 2})
 		}
 		g.grantsPreVote(rival, c.rivalEnd)
-		require.Equal(t, c.givesWay, g.state().Role == Follower, name)
-		require.Equal(t, c.asksAgain, g.request(rival, Vote) != nil, name)
+		require.Equal(t, c.standsAfter, g.untilStanding(), name)
 	}
 }
 
@@ -133,7 +130,7 @@ func TestGivingWayIsLimited(t *testing.T) {
 	}
 }
 
-func TestVoterThatACandidateHasMissedStandsAgainOnce(t *testing.T) {
+func TestVoterThatACandidateHasMissedStandsAgainTwice(t *testing.T) {
 	g := caughtUp(t, nil)
 	g.untilStanding()
 	delayAfterEpoch := func(epoch Epoch) Ticks {
@@ -141,7 +138,8 @@ func TestVoterThatACandidateHasMissedStandsAgainOnce(t *testing.T) {
 		return g.untilStanding()
 	}
 	require.Equal(t, Ticks(110), delayAfterEpoch(3))
-	require.GreaterOrEqual(t, delayAfterEpoch(4), g.r.cfg.ElectionTimeout)
+	require.Equal(t, Ticks(110), delayAfterEpoch(4))
+	require.GreaterOrEqual(t, delayAfterEpoch(5), g.r.cfg.ElectionTimeout)
 }
 
 func TestVoterWithTheLongerLogStandsSoon(t *testing.T) {
@@ -162,7 +160,7 @@ func TestVoterWithTheLongerLogStandsSoon(t *testing.T) {
 	require.Equal(t, g.r.cfg.FetchTimeout, g.untilStanding(), "not against a new leader")
 }
 
-func TestSplitVoteIsRetriedEarlyOnce(t *testing.T) {
+func TestSplitVoteIsRetriedEarlyTwice(t *testing.T) {
 	const roundTrip = 40
 	g := caughtUp(t, nil)
 	split := func() Ticks {
@@ -173,10 +171,11 @@ func TestSplitVoteIsRetriedEarlyOnce(t *testing.T) {
 		require.Equal(t, Candidate, g.state().Role)
 		return g.untilStanding()
 	}
-	require.Equal(t, Ticks(100+2*roundTrip), split())
+	require.Equal(t, Ticks(110+2*roundTrip), split())
+	require.Equal(t, Ticks(110+2*roundTrip), split())
 	require.GreaterOrEqual(t, split(), g.r.cfg.ElectionTimeout-roundTrip)
 	g.follow(9)
-	require.Equal(t, Ticks(100+2*roundTrip), split(), "after the next leader")
+	require.Equal(t, Ticks(110+2*roundTrip), split(), "after the next leader")
 }
 
 func TestLeaderDeniesLeading(t *testing.T) {
@@ -197,7 +196,7 @@ func TestLeaderDeniesLeading(t *testing.T) {
 	require.Equal(t, g.r.cfg.ElectionBackoffMax, g.untilStanding(), "it is a transfer")
 }
 
-func TestLeaderWithoutFetchesResignsEarlyAndStandsLast(t *testing.T) {
+func TestLeaderWithoutFetchesResignsEarly(t *testing.T) {
 	g := newRig(t, DiskState{}, nil).lead()
 	g.flush()
 	require.Equal(t, g.now+3000, g.r.LeadsUntil(), "the voters may need long to store the epoch")
@@ -206,22 +205,14 @@ func TestLeaderWithoutFetchesResignsEarlyAndStandsLast(t *testing.T) {
 	require.Equal(t, Leader, g.state().Role)
 	g.tick(g.now + 1)
 	require.Equal(t, Resigned, g.state().Role)
-
-	delayAsSuccessor := func(epoch Epoch, highWatermark Offset) Ticks {
-		g.follow(epoch).reply(2, Message{Leader: 2, HighWatermark: highWatermark})
-		g.ask(2, Message{Kind: EndQuorumEpoch, Epoch: epoch, Preferred: voters(1, 3)})
-		return g.untilStanding()
-	}
-	require.Equal(t, Ticks(500), delayAsSuccessor(5, UnknownOffset))
-	require.Zero(t, delayAsSuccessor(6, 1), "after a leader that has committed")
 }
 
 func TestLeaderThatNobodyReachesResignsSooner(t *testing.T) {
 	const election = 30
 	// elected returns a leader of epoch 3, of which voter 3 knows.
-	elected := func(lastEpoch Epoch, successors ...ReplicaID) *rig {
+	elected := func(lastEpoch Epoch) *rig {
 		g := newRig(t, logOf(2, EpochStart{Epoch: lastEpoch}), nil).follow(2)
-		g.ask(2, Message{Kind: EndQuorumEpoch, Epoch: 2, Preferred: voters(successors...)})
+		g.ask(2, Message{Kind: EndQuorumEpoch, Epoch: 2})
 		g.untilStanding()
 		g.reply(3, Message{Leader: 2, Granted: true})
 		g.tick(g.now + election)
@@ -236,10 +227,6 @@ func TestLeaderThatNobodyReachesResignsSooner(t *testing.T) {
 	require.Equal(t, g.now+250+2*election, g.out.Wake)
 	g.tick(g.out.Wake)
 	require.Equal(t, Resigned, g.state().Role)
-
-	g = elected(2, 1)
-	g.reply(2, Message{Leader: 1})
-	require.Equal(t, g.now+2000, g.r.LeadsUntil(), "a transfer has chosen it")
 
 	g = elected(1)
 	g.reply(2, Message{Leader: 1})
@@ -271,12 +258,56 @@ func TestOneRefusalDeposesNoLeader(t *testing.T) {
 	require.Equal(t, Candidate, g.state().Role, "the leader's address has become silent")
 }
 
-func TestTurnGrowsOnASlowDisk(t *testing.T) {
-	for flush, turn := range map[Ticks]Ticks{1: 10, 8: 32, 300: 100} {
-		g := newRig(t, DiskState{}, nil).lead()
-		g.now = g.r.flushTime.began + flush
-		g.flush()
-		g.follow(5).reply(2, Message{Leader: 2, HighWatermark: UnknownOffset})
-		require.Equal(t, turn, g.refuse(2).untilStanding())
+// The rival's pre-vote overtakes its rejection of this replica's, and the leader stays silent.
+func TestCrossingPreVotes(t *testing.T) {
+	g := caughtUp(t, nil)
+	g.untilStanding()
+	require.False(t, g.grantsPreVote(3, 1))
+	g.reply(3, Message{Leader: 2})
+	g.tick(g.now + 111)
+	require.NotNil(t, g.request(3, Vote))
+}
+
+func TestRejectedPreVoteIsRetriedEarlyTwice(t *testing.T) {
+	g := caughtUp(t, nil)
+	for range 2 { // a served fetch allows new retries
+		g.untilStanding()
+		for _, delay := range []Ticks{110, 110, 2000} {
+			g.reply(2, Message{Leader: 2})
+			g.reply(3, Message{Leader: 2})
+			require.Equal(t, delay, g.untilStanding())
+		}
+		g.follow(2).reply(2, Message{Leader: 2, HighWatermark: UnknownOffset})
 	}
+}
+
+func TestElectionTimerAllowsForStoringAVote(t *testing.T) {
+	// extension returns the time that the timer gains if the latest step's store takes some time.
+	extension := func(g *rig, store Ticks) Ticks {
+		require.NotNil(t, g.has(OpPersist))
+		before := g.r.electionDeadline
+		g.now += store
+		g.step(Input{Kind: InputVoteStored})
+		return g.r.electionDeadline - before
+	}
+	asked := func(candidateEnd Offset) *rig {
+		g := caughtUp(t, nil)
+		g.ask(3, Message{Kind: Vote, Epoch: 3, Offset: candidateEnd, LastEpoch: 1})
+		return g
+	}
+	require.Equal(t, Ticks(1800), extension(asked(2), 600), "a voter")
+	require.Equal(t, Ticks(3000), extension(asked(2), 2500), "at most three election timeouts")
+	require.Zero(t, extension(asked(1), 600), "a new epoch without a vote")
+
+	g := caughtUp(t, nil)
+	g.untilStanding()
+	g.reply(3, Message{Leader: 2, Granted: true})
+	require.Equal(t, Ticks(1800), extension(g, 600), "a candidate")
+	require.Equal(t, Candidate, g.state().Role)
+
+	g = asked(1)
+	g.untilStanding()
+	g.ask(2, Message{Kind: Vote, Epoch: 3, Offset: 2, LastEpoch: 1})
+	require.Equal(t, Ticks(1800), extension(g, 600), "a voter that stands")
+	require.Equal(t, Unattached, g.state().Role)
 }

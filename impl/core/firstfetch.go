@@ -10,10 +10,9 @@ type firstFetch struct {
 
 func (f *firstFetch) arrived() { *f = firstFetch{deadline: Never} }
 
-// mayResignEarly reports whether a new leader's wait is urgent. One that a transfer has chosen gets the whole time.
+// mayResignEarly reports whether a new leader's wait is urgent. It is if the previous leader has worked.
 func (r *Replica) mayResignEarly() bool {
-	succeedsWorkingLeader := r.log.end > 0 && r.log.lastEpoch() == r.epoch-1 && !r.lostQuorum
-	return succeedsWorkingLeader && !r.suspicion.isChosen
+	return r.log.end > 0 && r.log.lastEpoch() == r.epoch-1 && !r.lostQuorum
 }
 
 // expectFirstFetches shortens a new leader's wait for fetches, after a voter has answered its BeginQuorumEpoch.

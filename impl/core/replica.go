@@ -44,8 +44,9 @@ type Replica struct {
 	follow           followerState
 	resigned         resignedState
 	suspicion        suspicion
-	hurried          bool // a candidacy has been cut short since the replica last had a leader
-	lostQuorum       bool // it has resigned for lack of fetches, and has not seen a leader with a majority since
+	persistedAt      Ticks // the time of the latest step with an OpPersist
+	earlyRetries     int   // since the replica last had a leader
+	lostQuorum       bool  // it has resigned for lack of fetches, and has not seen a leader with a majority since
 
 	parked    []fetchRequest // voters' fetches waiting for new data
 	observers observerQueue
@@ -170,6 +171,8 @@ func (r *Replica) Step(now Ticks, in *Input, out *Effects) {
 		r.fetchServed(in)
 	case InputTransferLeadership:
 		r.transferLeadership(in)
+	case InputVoteStored:
+		r.voteStored()
 	}
 	r.poll()
 }
@@ -262,6 +265,7 @@ func (r *Replica) persist() {
 	if now := (Election{Epoch: r.epoch, Leader: r.leader, Voted: r.voted}); r.durable != now || r.durableFloor != r.floor {
 		r.assert(r.epoch >= r.durable.Epoch, "the epoch decreased")
 		r.durable, r.durableFloor = now, r.floor
+		r.persistedAt = r.now
 		r.recording.persisted = true
 		o := r.op(OpPersist)
 		o.Election, o.Floor, o.Dynamic = r.durable, r.floor, r.voterSet.Dynamic()

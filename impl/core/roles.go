@@ -12,6 +12,8 @@ type nomineeState struct {
 	stood Ticks
 	// oldPeer is set if a voter does not support Pre-Vote. A Prospective then becomes a Candidate directly.
 	oldPeer bool
+	// retriesEarly is set once a rejection has shortened this round.
+	retriesEarly bool
 	// Without Pre-Vote, a candidate backs off after each lost election, for longer each time.
 	retries      int
 	backingOff   bool
@@ -23,7 +25,7 @@ func (n *nomineeState) start(voters []ReplicaKey, self int) {
 	if self >= 0 {
 		n.votes[self] = granted
 	}
-	n.backingOff, n.oldPeer = false, false
+	n.backingOff, n.oldPeer, n.retriesEarly = false, false, false
 }
 
 type followerState struct {
@@ -68,10 +70,10 @@ func (r *Replica) toFollower(epoch Epoch, leader ReplicaID) {
 		r.voted = NoKey
 	}
 	if epoch > r.epoch || leader != r.leader {
-		r.suspicion, r.hurried = suspicion{}, false
+		r.suspicion, r.earlyRetries = suspicion{}, 0
 	}
 	r.role, r.epoch, r.leader = Follower, epoch, leader
-	r.follow = followerState{deadline: r.now + r.cfg.FetchTimeout + r.handicap()}
+	r.follow = followerState{deadline: r.now + r.cfg.FetchTimeout}
 	r.earlierLeader = NoReplica
 	r.peer(leader)
 	r.resetConnections()
@@ -137,6 +139,15 @@ func (r *Replica) abandonPreVote() {
 	r.done(actAbandonPreVote, nil)
 }
 
+// losePreVote ends a pre-vote that was rejected or has timed out.
+func (r *Replica) losePreVote() {
+	if r.nominee.retriesEarly {
+		r.standAt(max(r.electionDeadline, r.now+1))
+	} else {
+		r.abandonPreVote()
+	}
+}
+
 // votersMayBeGone reports whether no voter has answered the pre-vote, while a bootstrap server is not among them. The
 // voter set may be outdated, so the replica needs time to fetch from that server before its next pre-vote.
 func (r *Replica) votersMayBeGone() bool {
@@ -176,7 +187,7 @@ func (r *Replica) becomeLeader() {
 	// A leader never votes in its epoch, and is Resigned in it after a restart.
 	r.role, r.leader, r.voted = Leader, r.cfg.ID, NoKey
 	r.hw = UnknownOffset // unknown until a record of this epoch is committed
-	r.hurried = false
+	r.earlyRetries = 0
 	r.lead.start(r)
 	r.suspicion = suspicion{}
 	r.resetConnections()
@@ -220,7 +231,7 @@ func (r *Replica) expireRole() bool {
 		case result == won, r.nominee.oldPeer:
 			r.becomeCandidate()
 		case result == lost || r.now >= r.electionDeadline:
-			r.abandonPreVote()
+			r.losePreVote()
 		default:
 			return false
 		}

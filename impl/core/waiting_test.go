@@ -32,9 +32,10 @@ func TestRefusedFetchesRestartNoTimer(t *testing.T) {
 	require.Equal(t, deadline, g.r.follow.deadline)
 }
 
-// A replica that has lost a pre-vote waits a whole election timeout before it asks again.
+// A replica that has lost a pre-vote, and has no early retry left, waits a whole election timeout before it asks again.
 func TestWaitAfterALostPreVote(t *testing.T) {
 	g := newRig(t, DiskState{}, nil)
+	g.r.earlyRetries = maxRetries
 	g.tick(g.r.electionDeadline)
 	asked := []*Op{g.request(2, Vote), g.request(3, Vote)}
 	g.now += g.r.cfg.ElectionTimeout - 1

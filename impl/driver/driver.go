@@ -116,6 +116,8 @@ type Driver struct {
 	buffer    log.Span
 	ids       [2][]int32
 	served    []core.Input // see Served
+	// hasStoredVote is set if the latest step has stored a vote, until Served reports that.
+	hasStoredVote bool
 
 	// The state of an interrupted Apply. See Unrecorded.
 	pending     []core.Op
@@ -225,6 +227,7 @@ func (d *Driver) Abandon() error { return errors.Join(d.snap.close(), d.log.Aban
 // which the input's message arrived. Apply stops at the first error, and the Driver must then not be used again.
 func (d *Driver) Apply(in *core.Input, link Link, ops []core.Op, h Hooks) error {
 	d.step++
+	d.hasStoredVote = false
 	d.changed, d.hasSaved = false, false // without a trace, no event has consumed these
 	action := 0                          // where the ops of the action in progress begin
 	for i := range ops {
@@ -234,6 +237,10 @@ func (d *Driver) Apply(in *core.Input, link Link, ops []core.Op, h Hooks) error 
 		}
 		if ops[i].Kind == core.OpEvent {
 			action = i + 1
+		}
+		if ops[i].Kind == core.OpPersist && in != nil { // a start only rewrites an earlier vote
+			e := ops[i].Election
+			d.hasStoredVote = e.Voted.ID != core.NoReplica && e.Leader == core.NoReplica
 		}
 	}
 	return nil
@@ -365,8 +372,12 @@ func (d *Driver) Locate(m *core.Message) {
 	}
 }
 
-// Served returns the next InputFetchServed that the caller must give to the core after Apply, if any.
+// Served returns the next InputVoteStored or InputFetchServed that the caller must give to the core after Apply, if any.
 func (d *Driver) Served() (in core.Input, ok bool) {
+	if d.hasStoredVote {
+		d.hasStoredVote = false
+		return core.Input{Kind: core.InputVoteStored}, true
+	}
 	if len(d.served) == 0 {
 		return in, false
 	}

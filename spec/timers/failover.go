@@ -2,9 +2,9 @@ package timers
 
 import "github.com/quorate/quorate/spec/kraft"
 
-// With [Model].FastFailover, timers fire early or late by the rule that docs/availability.md describes. The models omit
-// resignations, the early retries after a lost election, and the timing of a leader from which no majority can fetch. A turn is no
-// longer than a message takes, so the voters are never near enough to keep their turns beside a rival.
+// With [Model].FastFailover, timers fire early or late by five of the rules that impl/core/failover.go lists: 2 (a refused
+// connection), 10 (turns, here of equal length), 11 and 13 (giving way), and 15 (its limit). The models omit the others. A turn
+// is no longer than a message takes, so rule 14 would never apply.
 
 const (
 	// turnTicks is the wait before a follower stands, and patienceTicks the time for which it gives way to a rival.
@@ -42,11 +42,10 @@ func (s *system) giveWay(n *Node, m *kraft.Msg, sent []kraft.Msg) {
 		return
 	}
 	rivalIsBetter := m.Offset != n.Log.End() || m.LastEpoch != n.Log.LastEpoch() || m.Src < n.ID
-	waits := n.Role == kraft.Follower || n.Role == kraft.Unattached
 	switch {
 	case n.Role == kraft.Prospective && rivalIsBetter:
 		s.take(n, kraft.ActionAbandonPreVote, nil, kraft.Args{})
-	case !waits || n.Timer >= patienceTicks:
+	case n.Role != kraft.Follower || n.Timer >= patienceTicks:
 		return
 	}
 	n.Timer = patienceTicks

@@ -209,6 +209,9 @@ func (p *process) apply(in *core.Input) error {
 	if loss := p.core.Loss(); loss != nil {
 		return fmt.Errorf("leader %d of epoch %d lacks the committed records from offset %d", loss.Leader, loss.Epoch, loss.From)
 	}
+	if served, ok := p.driver.Served(); ok {
+		return p.input(served)
+	}
 	return nil
 }
 
