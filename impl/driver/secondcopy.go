@@ -27,18 +27,17 @@ type secondCopy struct {
 func (d *Driver) saveElection(e quorumstate.Election, version int16) (err error) {
 	d.second.mu.Lock()
 	defer d.second.mu.Unlock()
+	var saveCopy func() error
 	if d.cfg.SecondCopy {
 		state := smallfile.State{Incarnation: d.cfg.Incarnation, Repaired: d.cfg.Repaired && d.second.state.Election == nil}
 		state.Committed = d.second.state.Committed
 		if state.Election, err = quorumstate.Encode(e, version, d.cfg.QuorumState.Voters); err != nil {
 			return err
 		}
-		if err := d.writeState(state); err != nil {
-			return err
-		}
+		saveCopy = func() error { return d.writeState(state) }
 	}
 	d.store.UseVersion(version)
-	if err := d.store.Save(e); err != nil || e.Floor != (quorumstate.Floor{}) {
+	if err := d.store.SaveAfter(e, saveCopy); err != nil || e.Floor != (quorumstate.Floor{}) {
 		return err
 	}
 	return d.clearFormerPlace()

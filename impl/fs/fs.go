@@ -1,6 +1,7 @@
 package fs
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -111,6 +112,31 @@ func WriteFile(fsys FS, name string, content []byte) error {
 	if err := writeNew(fsys, tmp, content); err != nil {
 		return err
 	}
+	return renameDurably(fsys, tmp, name)
+}
+
+// WriteFileAfter has the effect of calling first and, if that succeeds, [WriteFile]. It saves the time of one flush by
+// writing name.tmp while first runs in another goroutine. The rename waits for both, so a crash leaves the same files
+// as without the overlap, except for name.tmp. It never returns before first has. A nil first does nothing.
+func WriteFileAfter(fsys FS, name string, content []byte, first func() error) error {
+	if first == nil {
+		return WriteFile(fsys, name, content)
+	}
+	done := make(chan error, 1)
+	go func() { done <- first() }()
+	tmp := name + ".tmp"
+	tmpErr := writeNew(fsys, tmp, content)
+	firstErr := <-done
+	if firstErr != nil && tmpErr != nil {
+		return fmt.Errorf("%w; %w", firstErr, tmpErr) // either may have caused the other
+	}
+	if err := cmp.Or(firstErr, tmpErr); err != nil {
+		return err
+	}
+	return renameDurably(fsys, tmp, name)
+}
+
+func renameDurably(fsys FS, tmp, name string) error {
 	if err := fsys.Rename(tmp, name); err != nil {
 		return fmt.Errorf("rename %s: %w", tmp, err)
 	}

@@ -35,13 +35,13 @@ func (l *Log) flush() error {
 	if err != nil || !changed {
 		return err
 	}
-	if err := l.syncSegment(seg, newName); err != nil {
-		return err
-	}
 	if newEpochs {
-		if err := l.writeEpochs(epochs); err != nil {
-			return err
-		}
+		err = l.syncWithEpochs(seg, newName, epochs)
+	} else {
+		err = l.syncSegment(seg, newName)
+	}
+	if err != nil {
+		return err
 	}
 	// Also save the recovery point for a new segment, or the loss of its file would go unnoticed.
 	pointDue := newName || written-l.point.written >= l.cfg.RecoveryPointBytes
@@ -93,10 +93,22 @@ func (l *Log) syncNames() error {
 	return nil
 }
 
-func (l *Log) writeEpochs(epochs []EpochStart) error {
+// syncWithEpochs flushes a segment, and then replaces leader-epoch-checkpoint, which must list only durable batches.
+func (l *Log) syncWithEpochs(seg *segment, newName bool, epochs []EpochStart) error {
+	syncBatches := func() error { return l.syncSegment(seg, newName) }
+	if l.cfg.DeferRecoveryPoint {
+		return l.writeEpochsAfter(epochs, syncBatches)
+	}
+	if err := syncBatches(); err != nil {
+		return err
+	}
+	return l.writeEpochsAfter(epochs, nil)
+}
+
+func (l *Log) writeEpochsAfter(epochs []EpochStart, first func() error) error {
 	l.listing.Lock()
 	defer l.listing.Unlock()
-	if err := fs.WriteFile(l.fsys, path.Join(l.dir, epochFile), renderEpochs(epochs)); err != nil {
+	if err := fs.WriteFileAfter(l.fsys, path.Join(l.dir, epochFile), renderEpochs(epochs), first); err != nil {
 		return l.fail("write checkpoint", err)
 	}
 	l.saved = epochs

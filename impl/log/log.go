@@ -25,6 +25,7 @@ type Config struct {
 	RecoveryPointBytes int64
 	// DeferRecoveryPoint is for a caller that calls [Log.SaveRecoveryPoint] regularly. Flush then never saves the
 	// recovery point, and flushes a new segment and its name at the same time, so that it takes as long as one flush.
+	// It also prepares a new leader-epoch-checkpoint during that flush.
 	DeferRecoveryPoint bool
 	// SegmentMs also rolls a segment when the timestamps of its first batch and the next batch are more than this
 	// many milliseconds apart. Zero means 7 days (metadata.log.segment.ms).

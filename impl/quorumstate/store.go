@@ -144,13 +144,16 @@ func (s *Store) UseVersion(version int16) {
 
 // Save durably replaces the file. After a failure, Save and Load always return the same error, which wraps
 // [ErrFailed].
-func (s *Store) Save(e Election) error {
+func (s *Store) Save(e Election) error { return s.SaveAfter(e, nil) }
+
+// SaveAfter is [Store.Save], but replaces the file only once first has succeeded, as in [fs.WriteFileAfter].
+func (s *Store) SaveAfter(e Election, first func() error) error {
 	if s.err != nil {
 		return s.err
 	}
 	b, err := Encode(e, s.cfg.Version, s.cfg.Voters)
 	if err == nil {
-		err = fs.WriteFile(s.fsys, s.name, b)
+		err = fs.WriteFileAfter(s.fsys, s.name, b, first)
 	}
 	if err != nil {
 		s.err = fmt.Errorf("%w: save %s: %w", ErrFailed, s.name, err)
