@@ -80,7 +80,7 @@ func (d *Dialer) Dial(ctx context.Context, addr string, timeout time.Duration, n
 	}
 	raw, err := connect(within, "tcp", addr)
 	if err != nil {
-		return nil, core.None, err
+		return nil, core.None, markIfClosed(err)
 	}
 	forget := context.AfterFunc(ctx, func() { raw.Close() })
 	raw.SetDeadline(time.Now().Add(timeout))
@@ -90,12 +90,13 @@ func (d *Dialer) Dial(ctx context.Context, addr string, timeout time.Duration, n
 		secure := tls.Client(raw, d.TLS.Client(host))
 		if err := secure.HandshakeContext(within); err != nil {
 			c.Close()
-			return nil, core.None, fmt.Errorf("%w: %w", ErrTLS, err)
+			return nil, core.None, fmt.Errorf("%w: %w", ErrTLS, markIfClosed(err))
 		}
 		c.Conn = secure
 	}
 	c.r = bufio.NewReaderSize(c.Conn, 4<<10)
 	code, err := c.versions()
+	err = markIfClosed(err)
 	if err == nil && code == core.None {
 		err = d.Login.Authenticate(c.Peer.Offered[sasl.Handshake].OK, func(q kmsg.Request) (kmsg.Response, error) { return c.Ask(q, timeout) })
 	}

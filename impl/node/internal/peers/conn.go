@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"github.com/quorate/quorate/impl/core"
@@ -117,7 +116,7 @@ func (c *Conn) deliver(correlation int32, m *core.Message, code core.ErrorCode, 
 	switch {
 	case err != nil:
 		in.Kind, in.Error = core.InputRequestFailed, core.BrokerNotAvailable
-		in.Refused = errors.Is(err, syscall.ECONNREFUSED)
+		in.Refused = dial.IsRefusal(err)
 	case code != core.None:
 		in.Kind, in.Error = core.InputRequestFailed, code
 	default:
