@@ -340,7 +340,7 @@ func (c *Config) codec() *wire.Codec {
 func (c *Config) dialer(codec *wire.Codec) dial.Dialer {
 	connect := c.Dial
 	if connect == nil {
-		connect = c.System().Dial
+		connect = c.System().Connect
 	}
 	return dial.Dialer{TLS: c.TLS, Login: c.Login, Codec: codec, Connect: connect, Traffic: new(dial.Traffic)}
 }

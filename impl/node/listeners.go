@@ -168,6 +168,7 @@ func (n *Node) codecOf(who Caller) *wire.Codec {
 		return n.codec
 	}
 	c := &wire.Codec{ClusterID: n.ClusterID(), Listener: who.Listener, Endpoints: map[core.ReplicaID]wire.Endpoint{}}
+	c.Known = func(id core.ReplicaID) (wire.Endpoint, bool) { return n.Endpoint(id, who.Listener) }
 	for _, v := range n.State().VoterSet.Voters {
 		if e, ok := n.Endpoint(v.Key.ID, who.Listener); ok {
 			c.Endpoints[v.Key.ID] = e
@@ -182,6 +183,28 @@ func (n *Node) extraEndpoints() (all []log.VoterEndpoint) {
 		if l.endpoint.Host != "" {
 			all = append(all, log.VoterEndpoint{Name: l.Name, Host: l.endpoint.Host, Port: l.endpoint.Port})
 		}
+	}
+	return all
+}
+
+// otherListeners implements [wire.Codec].OtherListeners.
+func (n *Node) otherListeners() []wire.NamedEndpoint { return namedEndpoints(n.extraEndpoints()) }
+
+// listenersOf returns all endpoints in a voter set. A static one has none but the quorum's.
+func listenersOf(set *core.VoterSet) map[core.ReplicaID][]wire.NamedEndpoint {
+	if !set.Dynamic() {
+		return nil
+	}
+	all := map[core.ReplicaID][]wire.NamedEndpoint{}
+	for _, v := range set.Voters {
+		all[v.Key.ID] = namedEndpoints(driver.Voter(v).Endpoints)
+	}
+	return all
+}
+
+func namedEndpoints(endpoints []log.VoterEndpoint) (all []wire.NamedEndpoint) {
+	for _, e := range endpoints {
+		all = append(all, wire.NamedEndpoint{Name: e.Name, Endpoint: wire.Endpoint{Host: e.Host, Port: e.Port}})
 	}
 	return all
 }

@@ -149,12 +149,13 @@ func (n *Node) changeVoters(ctx context.Context, dst []byte, req *wire.Request) 
 }
 
 func (n *Node) updateVoter(ctx context.Context, dst []byte, req *wire.Request, q *kmsg.UpdateRaftVoterRequest) []byte {
+	who := CallerOf(ctx) // the response names the leader's address on the caller's listener
 	s, ok := n.stateNow()
 	switch {
 	case !ok:
 		return dst
 	case n.codec.KRaftVersion() == 0:
-		return n.codec.AppendUpdateRaftVoter(dst, req, s)
+		return n.codecOf(who).AppendUpdatedVoter(dst, req, s, n.codec.CheckStaticUpdate(q, s))
 	case n.codec.Inconsistent(q.ClusterID):
 		return n.codec.AppendUpdatedVoter(dst, req, s, wire.InconsistentClusterID)
 	}
@@ -175,7 +176,7 @@ func (n *Node) updateVoter(ctx context.Context, dst []byte, req *wire.Request, q
 	if s, ok = n.stateNow(); !ok {
 		return dst
 	}
-	return n.codec.AppendUpdatedVoter(dst, req, s, core.ErrorCode(code))
+	return n.codecOf(who).AppendUpdatedVoter(dst, req, s, core.ErrorCode(code))
 }
 
 func endpoint(name, host string, port uint16) log.VoterEndpoint {

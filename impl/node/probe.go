@@ -189,8 +189,10 @@ func (n *Node) probePeer(ctx context.Context, p *leaderless.Peer) error {
 	}
 	at := map[core.ReplicaID]string{}
 	for _, node := range q.Nodes {
-		for _, l := range node.Listeners {
-			at[core.ReplicaID(node.NodeID)] = peers.HostPort(l.Host, l.Port)
+		for i, l := range node.Listeners {
+			if i == 0 || l.Name == n.codec.ListenerName() {
+				at[core.ReplicaID(node.NodeID)] = peers.HostPort(l.Host, l.Port)
+			}
 		}
 	}
 	t := &q.Topics[0].Partitions[0]

@@ -137,6 +137,7 @@ func (n *Node) describeReplica(r *core.Replica) *wire.Quorum {
 		return q
 	}
 	q.Voters, q.Observers = n.replicas(voters), n.replicas(observers)
+	q.Listeners = listenersOf(r.VoterSet())
 	return q
 }
 

@@ -37,6 +37,7 @@ func Start(cfg Config) (*Node, error) {
 	}
 	n.dialer = cfg.dialer(n.codec)
 	n.codec.Told = n.addresses.Announce
+	n.codec.OtherListeners = n.otherListeners
 	n.codec.Known = n.nonVoterEndpoint
 	if cfg.Machine == nil {
 		n.values = new(Values)
@@ -70,6 +71,7 @@ func Start(cfg Config) (*Node, error) {
 	n.group.Go(n.introduce)
 	n.group.Go(n.announce)
 	n.group.Go(n.probeLoop)
+	n.group.Go(n.refreshNames)
 	if cfg.CheckEvery > 0 {
 		n.group.Go(n.scrub)
 		n.group.Go(n.compareStates)

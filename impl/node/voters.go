@@ -28,6 +28,7 @@ func (n *Node) nonVoterEndpoint(id core.ReplicaID) (wire.Endpoint, bool) {
 
 // useVoters updates addresses and connection limits for a new voter set. The loop calls it.
 func (n *Node) useVoters(set *core.VoterSet) {
+	defer n.lookUpVoters(set) // once their addresses are set
 	if !set.Dynamic() {
 		n.loggedVoters = ""
 		n.useStaticVoters()

@@ -36,6 +36,12 @@ type Endpoint struct {
 	Port uint16
 }
 
+// NamedEndpoint is a replica's address on any of its listeners.
+type NamedEndpoint struct {
+	Name string
+	Endpoint
+}
+
 // Codec encodes messages as frames and decodes them. All replicas of a quorum use equal codecs, except for the
 // versions during an upgrade. It is safe for concurrent use as long as its fields are not modified.
 type Codec struct {
@@ -53,14 +59,17 @@ type Codec struct {
 	// Known, if not nil, returns the endpoint of a leader that is not a voter. A node always knows its
 	// own, and Kafka's replicas cannot follow a leader without an address.
 	Known func(core.ReplicaID) (Endpoint, bool)
+	// OtherListeners, if not nil, returns this replica's listeners besides the quorum's. A leader announces them too,
+	// because a Kafka voter exits unless it is told the one that it uses (FollowerState.leaderNode).
+	OtherListeners func() []NamedEndpoint
 	// Told, if not nil, is called with the endpoint of a leader that a message has named.
 	Told func(core.ReplicaID, Endpoint)
 	// Node, if not nil, is reported in ApiVersions responses: see nodeTag.
 	Node *core.ReplicaID
 	// Extra lists further APIs that the caller serves (see Request.Body). They cannot override the quorum's APIs.
 	Extra map[API]Versions
-	// Listener is the name of the quorum's listener (controller.listener.names), which must be the same on all
-	// replicas. The default is CONTROLLER.
+	// Listener is the name of the quorum's listener (controller.listener.names), which all voters must
+	// have. The default is CONTROLLER.
 	Listener string
 	// Features are listed in ApiVersions responses, besides kraft.version.
 	Features []Feature
@@ -99,6 +108,19 @@ func (c *Codec) leaderEndpoint(leader core.ReplicaID) (Endpoint, bool) {
 		return c.Known(leader)
 	}
 	return e, ok
+}
+
+// ownListeners returns the endpoints that this replica announces as a leader, beginning with the quorum's.
+func (c *Codec) ownListeners(self core.ReplicaID) []NamedEndpoint {
+	e, ok := c.leaderEndpoint(self)
+	if !ok {
+		return nil // Kafka consults its voter set only if the list is empty
+	}
+	all := []NamedEndpoint{{c.listener(), e}}
+	if c.OtherListeners != nil {
+		all = append(all, c.OtherListeners()...)
+	}
+	return all
 }
 
 // KRaftVersion returns the current kraft.version.

@@ -38,6 +38,8 @@ type Quorum struct {
 	Epoch             core.Epoch
 	HighWatermark     core.Offset
 	Voters, Observers []QuorumReplica
+	// Listeners has all endpoints of the voters. Without it, they are described only by the codec's listener.
+	Listeners map[core.ReplicaID][]NamedEndpoint
 }
 
 // QuorumReplica describes one replica in a Quorum.
@@ -81,16 +83,33 @@ func (c *Codec) AppendDescribeQuorum(dst []byte, req *Request, q *Quorum) []byte
 		}
 		p.CurrentVoters, p.Observers = quorumReplicas(q.Voters), quorumReplicas(q.Observers)
 		r.Topics = []kmsg.DescribeQuorumResponseTopic{{Topic: topicName, Partitions: []kmsg.DescribeQuorumResponseTopicPartition{p}}}
-		for _, id := range c.nodes() {
-			e := c.endpointsByID()[id]
-			r.Nodes = append(r.Nodes, kmsg.DescribeQuorumResponseNode{NodeID: int32(id), Listeners: []kmsg.DescribeQuorumResponseNodeListener{{
-				Name: c.listener(), Host: e.Host, Port: e.Port,
-			}}})
-		}
+		r.Nodes = c.quorumNodes(q.Listeners)
 	}
 	dst, start := beginFrame(dst)
 	dst = appendResponseHeader(dst, req.Header)
 	return endFrame(r.AppendTo(dst), start)
+}
+
+// quorumNodes describes the voters' endpoints. The codec's listener comes first, since the client is known to use it.
+func (c *Codec) quorumNodes(listeners map[core.ReplicaID][]NamedEndpoint) (nodes []kmsg.DescribeQuorumResponseNode) {
+	described := map[core.ReplicaID][]kmsg.DescribeQuorumResponseNodeListener{}
+	add := func(id core.ReplicaID, name string, e Endpoint) {
+		described[id] = append(described[id], kmsg.DescribeQuorumResponseNodeListener{Name: name, Host: e.Host, Port: e.Port})
+	}
+	for id, e := range c.endpointsByID() {
+		add(id, c.listener(), e)
+	}
+	for id, all := range listeners {
+		for _, e := range all {
+			if e.Name != c.listener() {
+				add(id, e.Name, e.Endpoint)
+			}
+		}
+	}
+	for _, id := range slices.Sorted(maps.Keys(described)) {
+		nodes = append(nodes, kmsg.DescribeQuorumResponseNode{NodeID: int32(id), Listeners: described[id]})
+	}
+	return nodes
 }
 
 func quorumReplicas(all []QuorumReplica) (out []kmsg.DescribeQuorumResponseTopicPartitionReplicaState) {

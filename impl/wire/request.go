@@ -71,8 +71,9 @@ func (c *Codec) appendBeginRequest(dst []byte, version int16, m *core.Message) [
 	r := kmsg.NewBeginQuorumEpochRequest()
 	r.Version, r.ClusterID, r.VoterID = version, c.clusterID(), int32(m.To.ID)
 	r.Topics = []kmsg.BeginQuorumEpochRequestTopic{{Topic: topicName, Partitions: []kmsg.BeginQuorumEpochRequestTopicPartition{p}}}
-	if e, ok := c.leaderEndpoint(m.From.ID); ok {
-		r.LeaderEndpoints = []kmsg.BeginQuorumEpochRequestLeaderEndpoint{{Name: c.listener(), Host: e.Host, Port: e.Port}}
+	for _, e := range c.ownListeners(m.From.ID) {
+		endpoint := kmsg.BeginQuorumEpochRequestLeaderEndpoint{Name: e.Name, Host: e.Host, Port: e.Port}
+		r.LeaderEndpoints = append(r.LeaderEndpoints, endpoint)
 	}
 	return r.AppendTo(dst)
 }
@@ -88,8 +89,9 @@ func (c *Codec) appendEndRequest(dst []byte, version int16, m *core.Message) []b
 	r := kmsg.NewEndQuorumEpochRequest()
 	r.Version, r.ClusterID = version, c.clusterID()
 	r.Topics = []kmsg.EndQuorumEpochRequestTopic{{Topic: topicName, Partitions: []kmsg.EndQuorumEpochRequestTopicPartition{p}}}
-	if e, ok := c.leaderEndpoint(m.From.ID); ok {
-		r.LeaderEndpoints = []kmsg.EndQuorumEpochRequestLeaderEndpoint{{Name: c.listener(), Host: e.Host, Port: e.Port}}
+	for _, e := range c.ownListeners(m.From.ID) {
+		endpoint := kmsg.EndQuorumEpochRequestLeaderEndpoint{Name: e.Name, Host: e.Host, Port: e.Port}
+		r.LeaderEndpoints = append(r.LeaderEndpoints, endpoint)
 	}
 	return r.AppendTo(dst)
 }

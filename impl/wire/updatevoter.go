@@ -28,7 +28,7 @@ func (c *Codec) ListenerName() string { return c.listener() }
 // (KafkaRaftClient.handleUpdateVoterRequest). It takes the state of the responding replica, which need not be the
 // leader.
 func (c *Codec) AppendUpdateRaftVoter(dst []byte, req *Request, s core.State) []byte {
-	return c.AppendUpdatedVoter(dst, req, s, c.updateVoter(req.Body.(*kmsg.UpdateRaftVoterRequest), s))
+	return c.AppendUpdatedVoter(dst, req, s, c.CheckStaticUpdate(req.Body.(*kmsg.UpdateRaftVoterRequest), s))
 }
 
 // AppendUpdatedVoter appends the frame of an UpdateRaftVoter response, with an error or none.
@@ -46,8 +46,8 @@ func (c *Codec) AppendUpdatedVoter(dst []byte, req *Request, s core.State, code 
 	return c.AppendBody(dst, req.Header, r)
 }
 
-// updateVoter validates the request with Kafka's checks, in Kafka's order.
-func (c *Codec) updateVoter(q *kmsg.UpdateRaftVoterRequest, s core.State) core.ErrorCode {
+// CheckStaticUpdate validates an UpdateRaftVoter request for a static voter set, with Kafka's checks, in Kafka's order.
+func (c *Codec) CheckStaticUpdate(q *kmsg.UpdateRaftVoterRequest, s core.State) core.ErrorCode {
 	_, voter := c.endpointsByID()[core.ReplicaID(q.VoterID)]
 	supported := q.KRaftVersionFeature
 	switch {

@@ -35,6 +35,8 @@ type Host struct {
 	// Name returns the name by which other hosts know this one. Lookup returns the addresses of a name.
 	Name   func() string
 	Lookup func(ctx context.Context, name string) ([]netip.Addr, error)
+	// Names holds the answers that [Host.Connect] remembers. The copies of a host share it.
+	Names *Names
 
 	// Environ returns the variables, as KEY=VALUE.
 	Environ func() []string

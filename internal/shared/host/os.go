@@ -17,7 +17,7 @@ import (
 // OS is the computer on which this process runs.
 var OS = &Host{
 	FS: fs.OS{}, Lock: lock.Dir, InUse: lock.InUse, TrackLock: lock.Track, ReadText: fs.ReadText,
-	Listen: listen, Dial: new(net.Dialer).DialContext, Name: hostName, Lookup: lookup,
+	Listen: listen, Dial: new(net.Dialer).DialContext, Name: hostName, Lookup: lookup, Names: new(Names),
 	Environ: os.Environ, Notify: notify,
 }
 
@@ -30,7 +30,10 @@ func listen(addr string) (Listener, error) {
 }
 
 func lookup(ctx context.Context, name string) ([]netip.Addr, error) {
-	return net.DefaultResolver.LookupNetIP(ctx, "ip", name)
+	// A resolver merges overlapping lookups of a name, so a new one would wait for a query that was lost.
+	shared := net.DefaultResolver
+	own := net.Resolver{PreferGo: shared.PreferGo, StrictErrors: shared.StrictErrors, Dial: shared.Dial}
+	return own.LookupNetIP(ctx, "ip", name)
 }
 
 func notify(to chan<- os.Signal, signals ...os.Signal) (stop func()) {

@@ -2,6 +2,7 @@ package simcluster
 
 import (
 	"math/bits"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -46,6 +47,27 @@ func (n *Node) lacksNames() bool {
 	return n.Computer.Had(0, simhost.NoNames, simhost.FailingNames, simhost.SlowNames)
 }
 
+// trackLookups follows, once in each look, whether a node must know the voters' current addresses without its name server.
+// It must once their names have resolved to those addresses for as long as it takes to repeat its lookups.
+func (c *Cluster) trackLookups() {
+	const refreshUnits = 5
+	voters := c.VoterNodes()
+	for _, n := range c.Nodes {
+		var addresses []netip.Addr
+		for _, voter := range voters {
+			addresses = append(addresses, n.Computer.AddressFor(voter.Computer))
+		}
+		hasNewAddress := n.voterAddresses != nil && len(without(addresses, n.voterAddresses)) > 0
+		switch {
+		case hasNewAddress, n.lookupsDue > 0 && (n.lacksNames() || !n.isServing()):
+			n.lookupsDue = refreshUnits*looksPerUnit + 1
+		case n.lookupsDue > 0:
+			n.lookupsDue--
+		}
+		n.voterAddresses = addresses
+	}
+}
+
 // Setback notes an event after which the cluster may need an election, although its voters are healthy.
 func (c *Cluster) Setback() { c.setbacks++ }
 
@@ -66,7 +88,7 @@ func (c *Cluster) situation() situation {
 	partners := make([]uint, len(s.voters)) // of each healthy voter, as bits
 	for i, n := range s.voters {
 		isImpaired := n.Computer.IsOff() || n.Computer.Blocks() || n.Computer.Had(0, simhost.FailingDisk) || n.damaged
-		mayKnowPeers := n.hasHadNames || !n.lacksNames()
+		mayKnowPeers := n.hasHadNames && n.lookupsDue == 0 || !n.lacksNames()
 		isHealthy := c.isSettledVoter(n) && n.isServing() && !isImpaired && mayKnowPeers
 		for j, other := range s.voters {
 			switch {
@@ -125,22 +147,21 @@ type period struct {
 	grewAt, servedAt time.Duration
 	// exit names the voter whose exit began the period, if that was one of three in a cluster without any other fault.
 	exit string
-	// hasLackedNames is set if a name server has failed during the wait.
-	hasLackedNames bool
 }
 
 // watchOutages checks the outages until stopped is set.
 func (c *Cluster) watchOutages(stopped *bool) {
 	p, acknowledged := new(period), 0
 	for turn := 0; !*stopped; turn++ {
+		c.trackLookups()
 		s := c.situation()
 		if !s.isNoWorseThan(p.situation) {
-			p = &period{began: c.Now(), exit: c.onlyExit(p, s), hasLackedNames: p.hasLackedNames}
+			p = &period{began: c.Now(), exit: c.onlyExit(p, s)}
 		}
 		if len(s.majority) > len(p.majority) {
 			p.grewAt = c.Now()
 		}
-		p.situation, p.hasLackedNames = s, p.hasLackedNames || s.lacksNames
+		p.situation = s
 		if p.servedAt > 0 && c.Counts[AcknowledgedWrites] > acknowledged { // the other clients save most of the writes
 			p.servedAt = c.Now()
 		}
@@ -148,8 +169,6 @@ func (c *Cluster) watchOutages(stopped *bool) {
 		if p.majority != nil && (p.servedAt == 0 || c.Now()-p.servedAt > c.Unit) {
 			c.checkOutage(p)
 			c.tryWrite(p, p.majority[turn%len(p.majority)])
-		} else {
-			p.hasLackedNames = s.lacksNames
 		}
 		c.Sleep(c.Unit / looksPerUnit)
 	}
@@ -198,7 +217,7 @@ func (c *Cluster) checkOutage(p *period) {
 			cause += " behind a proxy"
 		}
 	}
-	if p.hasLackedNames {
+	if p.lacksNames {
 		cause = " while names fail or are slow"
 	}
 	since := p.began
@@ -210,9 +229,4 @@ func (c *Cluster) checkOutage(p *period) {
 		return
 	}
 	c.Reportf("unavailable", "no write for %v%s, although the voters at %v are healthy and connected", waited, cause, Addrs(p.majority))
-	// The fault is known. It excuses neither a longer outage after an exit, nor one that outlasts the name server's.
-	if p.hasLackedNames {
-		p.began, p.servedAt = c.Now(), 0
-	}
-	p.exit, p.hasLackedNames = "", false
 }

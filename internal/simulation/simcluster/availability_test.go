@@ -89,19 +89,20 @@ func TestOutagesAreBounded(t *testing.T) {
 	}
 }
 
-func TestKnownOutageExcusesNoLongerOne(t *testing.T) {
-	withoutNamesFor := func(names, outage time.Duration) *Cluster {
+func TestFailingNamesExcuseAnOutageOnlySoonAfterAMove(t *testing.T) {
+	namesFailAfter := func(units time.Duration) *Cluster {
 		return runIdle(func(c *Cluster, p *idleProgram) {
-			ends := c.Now() + outage
+			c.Sleep(c.Unit)
+			c.Nodes[0].Computer.Move(c.Nodes[0].Name, 0)
+			c.Sleep(units * c.Unit)
+			ends := c.Now() + 10*c.Unit
 			p.failsAt = func(int) bool { return c.Now() < ends }
-			Everywhere(Inject(simhost.FailingNames))(c.Nodes[0], names)
-			c.Sleep(time.Minute)
+			Everywhere(Inject(simhost.FailingNames))(c.Nodes[0], 10*c.Unit)
+			c.Sleep(15 * c.Unit)
 		})
 	}
-	defer func(list []KnownFault) { KnownFaults = list }(KnownFaults)
-	KnownFaults = []KnownFault{{Name: "names", Kind: "unavailable", Sign: "while names fail"}}
-	assert.Nil(t, withoutNamesFor(20*time.Second, 21*time.Second).Failure)
-	require.ErrorContains(t, withoutNamesFor(20*time.Second, time.Minute).Failure, "unavailable")
+	assert.Nil(t, namesFailAfter(4).Failure)
+	require.ErrorContains(t, namesFailAfter(6).Failure, "while names fail")
 }
 
 func TestEachNodeMustServeItsCallers(t *testing.T) {

@@ -32,12 +32,6 @@ var KnownFaults = []KnownFault{
 		Name: "repair-overwrites-volume", Kind: "overwritten", Sign: "that hid an old copy",
 		Program: "volumes", Seeds: []uint64{33},
 	},
-	{
-		Name: "second-listener-unnamed", Kind: "rejected", Sign: "names only one of its two listeners",
-		Program: "kraftd", Seeds: []uint64{3},
-	},
-	{Name: "no-election-without-names", Kind: "unavailable", Sign: "while names fail or are slow", Row: "*/*/*/name-server-*"},
-	{Name: "kill-behind-proxy", Kind: "unavailable", Sign: "after the leader's exit behind a proxy", Row: "*/*/*/proxies-*"},
 	{Name: "unfit-leaders-in-turn", Row: "embedded/5/near/unfit-leaders-drop-AL,CL,DL,LA,CA,DA", Seed: 1005, Excess: 500},
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/netip"
 	"path"
 	"slices"
 	"syscall"
@@ -48,8 +49,11 @@ type Node struct {
 	damaged, everDamaged bool
 	// hasHadNames is set if the name server worked when the process finished its start.
 	hasHadNames bool
-	downUntil   time.Duration
-	lastExit    error
+	// voterAddresses is what its name server has for the voters. lookupsDue counts the looks until it must have seen that.
+	voterAddresses []netip.Addr
+	lookupsDue     int
+	downUntil      time.Duration
+	lastExit       error
 }
 
 // Addr returns the address of the quorum's listener.

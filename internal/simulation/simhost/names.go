@@ -41,3 +41,11 @@ func (c *Computer) addressOf(name string) (ip netip.Addr, known bool) {
 	}
 	return ip, known
 }
+
+// AddressFor returns the address that c's name server has for another computer, whether or not that server works.
+func (c *Computer) AddressFor(other *Computer) netip.Addr {
+	c.w.mu.Lock()
+	defer c.w.mu.Unlock()
+	ip, _ := c.addressOf(other.name)
+	return ip
+}

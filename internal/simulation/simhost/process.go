@@ -65,6 +65,7 @@ func (c *Computer) Start(environ ...string) *Process {
 		Name:     func() string { return name },
 		Environ:  func() []string { return environ },
 		Lookup:   p.lookup,
+		Names:    new(host.Names),
 	}
 	c.processes = append(c.processes, p)
 	return p
