@@ -36,6 +36,7 @@ var faultsOfLinks = []caption{
 	{"the same, connections refused", "*/5/near/refuse-*"},
 	{"five voters, of which one or two can win elections but accept too few connections", "*/5/near/unfit-leaders-*"},
 	{"the leader cannot resolve names", "*/*/near/leader-without-names"},
+	{"the leader cannot connect", "*/3/near/leader-without-route"},
 	{"the leader cannot connect, and is stopped", "*/3/near/leader-cannot-connect-then-stopped"},
 	{"the leader's connections are reset", "*/3/near/leader-resets"},
 	{"the leader refuses connections for 50 ms", "*/3/near/leader-refuses-50ms"},
@@ -51,8 +52,9 @@ var elections = []caption{
 	{"the same, and nobody can connect to the next voter", "*/5/near/leader-killed-favourite-unreachable"},
 	{"the leader of five stops, and no other voter can connect to its successor", "*/5/near/leader-stopped-*-only-by-leader"},
 	{"the leader of five distant voters stops, and two others cannot reach each other", "*/5/distant/leader-stopped-*-rival"},
-	{"all flushes take 300 ms, and the leader is killed (the run ends after 30 s)", "*/3/near/slow-disks-leader-killed"},
+	{"all flushes take 300 ms, and the leader is killed", "*/3/near/slow-disks-leader-killed"},
 	{"the same, with election, fetch and request timeouts of 6 s", "*/3/near/slow-disks-leader-killed-long-timeouts"},
+	{"the same, with five voters and default timeouts", "*/5/near/slow-disks-leader-killed"},
 }
 
 var production = []caption{
@@ -62,7 +64,7 @@ var production = []caption{
 	{"distant voters need four more round trips for TLS and SCRAM", "*/3/distant/long-handshakes-leader-killed"},
 	{"each new connection takes 800 ms", "*/3/near/800ms-dials-leader-killed"},
 	{"the voters are behind proxies", "*/3/near/proxies-leader-killed"},
-	{"the name server is down, or takes 4 s (the run ends 11 s later)", "*/3/near/name-server-*"},
+	{"the name server is down, or takes 4 s", "*/3/near/name-server-*"},
 }
 
 var deadBrokers = []caption{

@@ -25,7 +25,9 @@ func (r *reports) Write(line []byte) (int, error) {
 func TestOnlyALeaderThatCannotConnectSaysSo(t *testing.T) {
 	var impaired, others table
 	impaired.add("*/3/near/dropped", atLeader(outgoing(simhost.Drop)))
-	impaired.add("*/3/near/without-reads", atLeader(withoutNames), func(s *Scenario) { s.kinds = []simcluster.CallKind{write} })
+	impaired.add("*/3/near/without-reads", atLeader(outgoing(simhost.NoRoute)),
+		func(s *Scenario) { s.kinds = []simcluster.CallKind{write} })
+	others.add("*/3/near/without-names", atLeader(withoutNames))
 	others.add("*/3/near/one-follower-unreachable", atFollower(incoming(simhost.Refuse)))
 	others.add("*/3/near/isolated", atLeader(incoming(simhost.NoRoute), outgoing(simhost.NoRoute)))
 	others.add("*/3/near/rolling-restart", rolling(restarted, 0))

@@ -66,8 +66,8 @@ func (t *table) addFaultsOfNodes() {
 	for _, name := range []string{"killed", "stopped", "without-power", "hung"} {
 		t.change("*/*/*/leader-"+name, needsElection)
 	}
-	t.change("*/3/near/leader-killed", goal(NoWrite, 35), limit(NoWrite, 999))
-	t.change("*/3/near/leader-stopped", goal(NoWrite, 25), limit(NoWrite, 999))
+	t.change("*/3/near/leader-killed", goal(NoWrite, 27), limit(NoWrite, 999))
+	t.change("*/3/near/leader-stopped", goal(NoWrite, 18), limit(NoWrite, 999))
 	t.change("*/3/distant/leader-without-power", goal(NoWrite, 2400))
 	t.add("*/*/*/rolling-restart", rolling(restarted, 0))
 	t.add("*/*/*/rolling-new-addresses", rolling(moved, 0))
@@ -134,12 +134,14 @@ func (t *table) addElections() {
 	onSlowDisks := atLeader(everywhere(flushesTake(300*time.Millisecond)), killed)
 	advised := simcluster.Timeouts{Fetch: 6 * time.Second, Request: 6 * time.Second, Election: 6 * time.Second}
 	t.add("embedded/*/near/100ms-flushes-leader-killed", atLeader(everywhere(flushesTake(100*time.Millisecond)), killed))
-	t.add("*/3/near/slow-disks-leader-killed", onSlowDisks, lasts(30*time.Second))
+	t.add("*/3/near/slow-disks-leader-killed", onSlowDisks, lasts(30*time.Second), goal(NoWrite, 4500))
+	t.add("embedded/5/near/slow-disks-leader-killed", onSlowDisks, lasts(30*time.Second))
 	t.add("*/3/near/slow-disks-leader-killed-long-timeouts", onSlowDisks, lasts(30*time.Second), with(advised))
 }
 
 func (t *table) addReads() {
 	t.add("*/*/near/leader-without-names", atLeader(withoutNames), mustRecover)
+	t.add("*/3/near/leader-without-route", atLeader(outgoing(simhost.NoRoute)), mustRecover)
 	t.add("*/3/near/leader-cannot-connect-then-stopped", atLeader(outgoing(simhost.Drop), stopped), mustRecover)
 	t.add("*/3/near/leader-slow-links", atLeader(farAway(600*time.Millisecond)))
 
@@ -175,9 +177,13 @@ func (t *table) addProduction() {
 	for name, f := range map[string]simhost.Fault{"down": simhost.FailingNames, "slow": simhost.SlowNames} {
 		// After the reset, the followers are connected only to the leader.
 		scenario := atLeader(everywhere(untilEnd(simcluster.Reset)), after(second), everywhere(lasting(f)), killed)
-		t.add("*/3/near/name-server-"+name+"-leader-killed", scenario, mustRecover)
+		t.add("*/3/near/name-server-"+name+"-leader-killed", scenario, mustRecover, goal(NoWrite, 100))
 	}
-	t.add("*/3/near/proxies-leader-killed", atLeader(killed), behind(simhost.Network{Proxy: true}), limit(NoWrite, 999))
+	// The other follower has had no reason to connect to the new address.
+	afterMove := atLeader(followersFrom(1, moved), after(staleName+10*second), everywhere(lasting(simhost.FailingNames)), killed)
+	t.add("embedded/3/near/name-server-down-after-move", afterMove, lasts(22*second), goal(NoWrite, 100))
+	t.add("*/3/near/proxies-leader-killed", atLeader(killed), behind(simhost.Network{Proxy: true}),
+		goal(NoWrite, 100), limit(NoWrite, 999))
 	t.add("*/3/distant/long-handshakes-leader-killed", atLeader(killed), behind(simhost.Network{HandshakeTrips: 4}))
 	// A node closes a connection that has been idle for ten minutes, and a load balancer may forget it sooner.
 	t.add("embedded/3/distant/idle-leader-killed", atLeader(killed), idles(11*time.Minute))

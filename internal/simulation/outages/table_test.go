@@ -30,13 +30,13 @@ var (
 )
 
 const (
-	quickRows = `/3/near/leader-(killed|stopped|without-names)$|embedded/3/distant/leader-without-power|connections-forgotten`
+	quickRows = `/3/near/leader-(killed|stopped|without-route)$|embedded/3/distant/leader-without-power|connections-forgotten`
 	mergeRows = quickRows + `|embedded/3/near/(leader|only|transfer|rolling)|kraftd/3/near/(dead-broker|(drop|refuse)-LA,LB)` +
 		`|embedded/5/near/leader-killed-favourite|embedded/5/distant/leader-stopped(-favourite-apart-from-rival)?$` +
 		`|unfit-leaders-drop|two-slow-disks|near/load-random|load-(mixed-deadlines-slow-disk|hung-disk)-apply` +
 		`|load-(1mbit-large-result|10mbit-dead-connection|costly-100ms-trips)-submit-at-follower` +
 		`|embedded/3/(near/100ms-flushes|distant/follower-connections-reset|near/name-server|near/proxies|near/unmounted)` +
-		`|kraftd/3/near/dynamic-leader-killed|keeps-one-follower|split-vote`
+		`|embedded/5/near/slow-disks|kraftd/3/near/dynamic-leader-killed|keeps-one-follower|split-vote`
 )
 
 func TestMain(m *testing.M) {
@@ -52,7 +52,7 @@ func TestTable(t *testing.T) {
 	if *rows != "" {
 		pattern = *rows
 	} else if testing.Short() {
-		pattern = `/3/near/leader-without-names`
+		pattern = `/3/near/leader-without-route`
 	}
 	selected := regexp.MustCompile(pattern)
 	scenarios := slices.DeleteFunc(Scenarios(), func(s Scenario) bool { return !selected.MatchString(s.Name) })
@@ -156,7 +156,6 @@ func TestEveryScenarioHasBounds(t *testing.T) {
 	assert.Subset(t, names, slices.Collect(maps.Keys(readSlowShares(t))))
 	assert.Len(t, graphsOfThree(), 37)
 	for name, r := range readResults(t) {
-		isStatedLimit := matches("*/3/near/slow-disks-leader-killed", name) // it shows that the defaults do not suit such disks
-		assert.True(t, r[Failed].bound < 100 || isStatedLimit || knownFaultOf(name).Name != "", "%s would pass without any service", name)
+		assert.True(t, r[Failed].bound < 100 || knownFaultOf(name).Name != "", "%s would pass without any service", name)
 	}
 }

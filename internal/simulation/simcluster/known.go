@@ -32,7 +32,7 @@ var KnownFaults = []KnownFault{
 		Name: "repair-overwrites-volume", Kind: "overwritten", Sign: "that hid an old copy",
 		Program: "volumes", Seeds: []uint64{33},
 	},
-	{Name: "unfit-leaders-in-turn", Row: "embedded/5/near/unfit-leaders-drop-AL,CL,DL,LA,CA,DA", Seed: 1005, Excess: 500},
+	{Name: "unfit-leaders-in-turn", Row: "embedded/5/near/unfit-leaders-drop-LB,LD,AL,AD,CL,CD,DL", Seed: 1072, Excess: 600},
 }
 
 // KnownKey returns the key of [Cluster].Counts for a known fault.
