@@ -170,7 +170,7 @@ func TestSample(t *testing.T) {
 	pairs, err := Match(sites)
 	require.NoError(t, err)
 	pairs = slices.DeleteFunc(pairs, func(p FlushResult) bool {
-		return p.Key() != "impl/quorumstate/store.go: fs.WriteFile(s.fsys, s.name, b)"
+		return p.Key() != "impl/quorumstate/store.go: fs.WriteFileAfter(s.fsys, s.name, b, first)"
 	})
 	o.Build, err = NewBuild(t.Context(), root, pairs, list, o)
 	require.NoError(t, err)

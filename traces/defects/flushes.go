@@ -33,7 +33,10 @@ type Site struct {
 func (s *Site) Key() string { return s.File + ": " + s.Call }
 
 // flushing lists the names of the functions in impl that make data durable.
-var flushing = []string{"Sync", "Fdatasync", "SyncDir", "WriteFile", "Flush", "flush", "flushUnpadded", "Save", "save", "rewriteTail", "writeStart", "writeDerived"}
+var flushing = []string{
+	"Sync", "Fdatasync", "SyncDir", "WriteFile", "WriteFileAfter", "Flush", "flush", "flushUnpadded",
+	"Save", "SaveAfter", "save", "rewriteTail", "writeStart", "writeDerived",
+}
 
 // notCode lists the packages of impl that only tests, simulations and generators use.
 var notCode = []string{"impl/sim", "impl/configdef/generate"}
@@ -158,7 +161,8 @@ var Flushes = []Flush{
 	{Site: "impl/log/flush.go: l.flush()", What: "appends and truncations (covers the next four flushes)", Tests: "TestFlushCounts|TestCrashSweep|TestEveryCrash"},
 	{Site: "impl/log/flush.go: seg.file.Sync()", What: "appended batches and truncations", Tests: "Sweep|TestEveryCrash"},
 	{Site: "impl/log/flush.go: l.fsys.SyncDir(l.dir)", What: "the name of a new segment", Tests: "TestCrashSweep|TestDecay|TestEveryCrash"},
-	{Site: "impl/log/flush.go: fs.WriteFile(l.fsys, path.Join(l.dir, epochFile), renderEpochs(epochs))", What: "the epochs", Tests: "TestFlushCounts"},
+	{Site: "impl/log/flush.go: fs.WriteFileAfter(l.fsys, path.Join(l.dir, epochFile), renderEpochs(epochs), first)",
+		What: "the epochs", Tests: "TestFlushCounts"},
 	{Site: "impl/log/flush.go: l.point.save(end, written)", What: "the recovery point, periodically", Tests: "TestFlushCounts"},
 	{Site: "impl/log/foreign.go: l.fsys.SyncDir(l.dir)", What: "the removal of Kafka's files, before the log is reset", Tests: "TestEveryCrash"},
 	{Site: "impl/log/log.go: l.flushUnpadded()", What: "the log, when it is closed", Tests: "TestClose"},
@@ -189,11 +193,11 @@ var Flushes = []Flush{
 	{Site: "impl/snapshot/dir.go: fsys.SyncDir(dir)", What: "snapshot renames by a previous process that died before flushing", Tests: "TestSweep|TestEveryCrash"},
 
 	{Site: "impl/quorumstate/store.go: s.fsys.SyncDir(path.Dir(s.name))", What: "the name of a quorum-state file, before it is used", Tests: "TestSweep|TestStore|TestEveryCrash"},
-	{Site: "impl/quorumstate/store.go: fs.WriteFile(s.fsys, s.name, b)", What: "epoch, leader and vote", Tests: "TestStore|TestSweep|TestEveryCrash"},
+	{Site: "impl/quorumstate/store.go: fs.WriteFileAfter(s.fsys, s.name, b, first)", What: "epoch, leader and vote", Tests: "TestStore|TestSweep|TestEveryCrash"},
 
 	{Site: "impl/driver/driver.go: d.log.Flush()", What: "the log, at the core's request", Tests: "."},
 	{Site: "impl/driver/driver.go: h.Flush(op.Flush, op.End)", What: "the log, by forwarding the core's flush request", Tests: "."},
-	{Site: "impl/driver/secondcopy.go: d.store.Save(e)", What: "the core's election state", Tests: "."},
+	{Site: "impl/driver/secondcopy.go: d.store.SaveAfter(e, saveCopy)", What: "the core's election state", Tests: "."},
 	{Site: "impl/internal/smallfile/smallfile.go: fs.WriteFile(fsys, name, content)",
 		What: "a small file with a checksum, or a restored one", Tests: "TestOverwriteIsDurable", NoSeeds: true},
 	{Site: "impl/internal/smallfile/smallfile.go: f.Sync()", What: "such a file, when it is overwritten in place", Tests: "TestOverwriteIsDurable", NoSeeds: true},
@@ -211,6 +215,8 @@ var Flushes = []Flush{
 	{Site: "impl/kraftd/clusterid.go: fsys.SyncDir(dir)", Reason: "if the file reappears, the next process deletes it again"},
 	{Site: "impl/kraftd/voting.go: fsys.SyncDir(dir)", Reason: "a marker file is not replica state; TestFirstStartInterrupted needs the one for formatting"},
 	{Site: "impl/node/internal/disk/disk.go: d.inner.SyncDir(dir)", Reason: "forwards a flush whose caller is listed in this table"},
+	{Site: "impl/fs/fs.go: WriteFile(fsys, name, content)", Reason: "forwards a flush whose caller is listed in this table"},
+	{Site: "impl/quorumstate/store.go: s.SaveAfter(e, nil)", Reason: "forwards to the write of that file, which is listed above"},
 	{Site: "impl/setup/files.go: w.File.Sync()", Reason: "forwards a flush whose caller is listed in this table"},
 	{Site: "impl/setup/files.go: f.FS.SyncDir(dir)", Reason: "forwards a flush whose caller is listed in this table"},
 	{Site: "impl/snapshot/receive.go: p.file.Sync()", Reason: "Freeze also flushes; this background flush only makes Freeze faster"},
