@@ -78,8 +78,8 @@ type yields struct {
 // maxYields limits the delay by a rival that keeps asking, but cannot win. One is too few among distant voters.
 const maxYields = 2
 
-// maxRetries limits the early retries until a replica has a leader again. Without a limit, a voter that is cut off from
-// the leader would never stop asking, and a candidate might never wait long enough for a slow voter.
+// maxRetries limits the early retries against a lost leader, and then those until the next leader. Without a limit, a voter
+// that is cut off from the leader would never stop asking, and a candidate might never wait long enough for a slow voter.
 const maxRetries = 2
 
 // patience is the time that a rival gets to become a candidate. It is short, since the rival's disk may hang.

@@ -45,7 +45,7 @@ type Replica struct {
 	resigned         resignedState
 	suspicion        suspicion
 	persistedAt      Ticks // the time of the latest step with an OpPersist
-	earlyRetries     int   // since the replica last had a leader
+	earlyRetries     int   // see maxRetries
 	lostQuorum       bool  // it has resigned for lack of fetches, and has not seen a leader with a majority since
 
 	parked    []fetchRequest // voters' fetches waiting for new data

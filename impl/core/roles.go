@@ -170,6 +170,9 @@ func (r *Replica) becomeCandidate() {
 	} else {
 		r.nominee.retries = 1
 	}
+	if r.leader != NoReplica {
+		r.earlyRetries = 0 // voters that noticed the loss late, such as Kafka's, must not use up those for a split vote
+	}
 	r.role, r.leader = Candidate, NoReplica
 	r.epoch++
 	r.voted = r.key()
