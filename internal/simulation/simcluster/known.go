@@ -24,13 +24,7 @@ type KnownFault struct {
 
 // KnownFaults is the one list of expected failures.
 var KnownFaults = []KnownFault{
-	{
-		Name: "second-listener-unnamed", Kind: "rejected", Sign: "names only one of its two listeners",
-		Program: "kraftd", Seeds: []uint64{3},
-	},
-	{Name: "no-election-without-names", Kind: "unavailable", Sign: "while names fail or are slow", Row: "*/*/*/name-server-*"},
-	{Name: "kill-behind-proxy", Kind: "unavailable", Sign: "after the leader's exit behind a proxy", Row: "*/*/*/proxies-*"},
-	{Name: "unfit-leaders-in-turn", Row: "embedded/5/near/unfit-leaders-drop-AL,CL,DL,LA,CA,DA", Seed: 1005, Excess: 500},
+	{Name: "unfit-leaders-in-turn", Row: "embedded/5/near/unfit-leaders-drop-LB,LD,AL,AD,CL,CD,DL", Seed: 1072, Excess: 600},
 }
 
 // KnownKey returns the key of [Cluster].Counts for a known fault.
