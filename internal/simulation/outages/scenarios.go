@@ -175,8 +175,11 @@ func (t *table) addWaits() {
 // addProduction adds the circumstances that random runs draw, and a dynamic quorum of kraftd.
 func (t *table) addProduction() {
 	for name, f := range map[string]simhost.Fault{"down": simhost.FailingNames, "slow": simhost.SlowNames} {
-		// After the reset, the followers are connected only to the leader.
-		scenario := atLeader(everywhere(untilEnd(simcluster.Reset)), after(second), everywhere(lasting(f)), killed)
+		scenario := func(r *run) {
+			// After the reset, the followers are connected only to the leader. It also hits the clients, so it is not measured.
+			inTurn(everywhere(during(0, simcluster.Reset)), pause(second))(r, r.leader)
+			atLeader(everywhere(lasting(f)), killed)(r)
+		}
 		t.add("*/3/near/name-server-"+name+"-leader-killed", scenario, mustRecover, goal(NoWrite, 100))
 	}
 	// The other follower has had no reason to connect to the new address.
