@@ -38,6 +38,10 @@ package core
 //  19. It resigns one fetch timeout after a majority has learned of it.
 //  20. It resigns after about 0.3 s if the others can elect a leader without it.
 //
+// A leader that was suspected wrongly can be lost again soon:
+//
+//  21. After a refused connection, a fetch is not parked, since rule 2 applies again only once one is served (sendFetch).
+//
 // For example, with default timeouts, leader 3 is killed when only voter 2 has its last record:
 //
 //	 0 ms  voters 1 and 2 are refused a connection

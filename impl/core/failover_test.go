@@ -63,7 +63,9 @@ func TestLeaderAcceptsConnectionsAgain(t *testing.T) {
 	g := caughtUp(t, nil).refuse(2)
 	g.untilStanding()
 	g.reply(2, Message{Leader: 2})
+	require.Zero(t, g.request(2, Fetch).Message.MaxWait, "an answer is wanted at once")
 	g.reply(2, Message{Leader: 2, HighWatermark: UnknownOffset})
+	require.Positive(t, g.request(2, Fetch).Message.MaxWait)
 	require.False(t, g.grantsPreVote(3, 2))
 	require.Equal(t, g.r.cfg.FetchTimeout, g.untilStanding())
 }

@@ -72,8 +72,8 @@ func (r *Replica) sendFetch(p *peer) {
 	if r.asksEnd() {
 		m.Offset, m.LastEpoch = r.floor.End, r.floor.Epoch
 	}
-	if r.role == Follower && p.id == r.leader {
-		m.MaxWait = r.cfg.MaxFetchWait // a search for the leader must not wait
+	if r.role == Follower && p.id == r.leader && r.suspicion.sign != refusedConnection {
+		m.MaxWait = r.cfg.MaxFetchWait // find the leader, or confirm it, without delay
 	}
 	if r.cfg.FetchWindow > 1 {
 		m.Window, m.Pipelined = 1, p.window > 1 && r.self >= 0

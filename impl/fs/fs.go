@@ -22,7 +22,8 @@ var (
 )
 
 // FS is a file system. Paths use forward slashes. Only [File.Sync] and SyncDir make changes durable, and both are
-// needed: a crash can lose a flushed file if its directory was not flushed.
+// needed: a crash can lose a flushed file if its directory was not flushed. A node calls the methods of an FS, and of
+// its files, from several goroutines at once.
 type FS interface {
 	// Create opens a file for reading and writing, truncating it if it exists.
 	Create(name string) (File, error)

@@ -68,7 +68,8 @@ func (n *Node) Status() Status {
 // they lead: only [Node.ApplyAsLeader] rules out a write of the earlier one.
 func (n *Node) Leaders(ctx context.Context) iter.Seq[int] {
 	return func(yield func(int) bool) {
-		for last := (term{leader: -2}); ctx.Err() == nil && !n.node.Stopping(); {
+		goesOn := func() bool { return !n.node.Stopping() || n.node.MayWaitForVolume() }
+		for last := (term{leader: -2}); ctx.Err() == nil && goesOn(); {
 			leadership, now := n.observeLeader()
 			staysWithoutLeader := now.leader == -1 && last.leader == -1
 			if now != last && !staysWithoutLeader && !yield(now.leader) {

@@ -15,11 +15,11 @@ type replica struct{ *supervisor.Supervisor }
 
 func (r replica) now() *node.Node { return r.Node() }
 
-// State returns the state of the current node. During a repair, that has no leader.
+// State returns the state of the current node. During a repair, or without its volume, that has no leader.
 func (r replica) State() node.State {
 	n := r.now()
 	s := n.State()
-	if n.NeedsRepair() {
+	if n.NeedsRepair() || r.MayWaitForVolume() {
 		s.Role, s.Leader = core.Unattached, core.NoReplica
 	}
 	return s

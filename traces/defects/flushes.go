@@ -213,7 +213,7 @@ var Flushes = []Flush{
 	{Site: "impl/kraftd/directories.go: fsys.SyncDir(dir)", What: "the deletion of an unformatted observer's log, before it learns a cluster id", Tests: "TestDropLog", NoSeeds: true},
 
 	{Site: "impl/kraftd/clusterid.go: fsys.SyncDir(dir)", Reason: "if the file reappears, the next process deletes it again"},
-	{Site: "impl/kraftd/voting.go: fsys.SyncDir(dir)", Reason: "a marker file is not replica state; TestFirstStartInterrupted needs the one for formatting"},
+	{Site: "impl/internal/supervisor/files.go: fsys.SyncDir(dir)", Reason: "a marker file is not replica state; TestFirstStartInterrupted needs the one for formatting"},
 	{Site: "impl/node/internal/disk/disk.go: d.inner.SyncDir(dir)", Reason: "forwards a flush whose caller is listed in this table"},
 	{Site: "impl/fs/fs.go: WriteFile(fsys, name, content)", Reason: "forwards a flush whose caller is listed in this table"},
 	{Site: "impl/quorumstate/store.go: s.SaveAfter(e, nil)", Reason: "forwards to the write of that file, which is listed above"},

@@ -14,7 +14,8 @@ func TestOnlyASecretDiffers(t *testing.T) {
 	record := func(t *testing.T, second string, settings ...string) (*judge.Report, *process) {
 		q := newQuorum(t, 2, "A", bootstrapOf("A"), settings...)
 		for i, password := range []string{"Winter2026", second} {
-			q.places[i].history(2, leaderChange, bootstrapOf("A"), [][]byte{setting("ssl.keystore.password", password)})
+			sameEnd := [][]byte{setting("a", "0")} // the nodes compare their last batches themselves
+			q.places[i].history(2, leaderChange, bootstrapOf("A"), [][]byte{setting("ssl.keystore.password", password)}, sameEnd)
 		}
 		nodes := q.start()
 		q.set("a", "1")

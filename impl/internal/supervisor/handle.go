@@ -56,13 +56,18 @@ func (s *Supervisor) Err() error {
 	if s.isDone() {
 		return s.err
 	}
-	if s.guards.failure() != nil { // the node may wait for its volume, and its program must not exit meanwhile
+	if s.MayWaitForVolume() { // the program must not exit meanwhile
 		return nil
 	}
 	if n := s.Node(); n != nil && !n.NeedsRepair() && !needsRestart(n.Err()) {
 		return n.Err()
 	}
 	return nil
+}
+
+// MayWaitForVolume reports whether a guard has stopped the node, and the supervisor is neither done nor told to stop.
+func (s *Supervisor) MayWaitForVolume() bool {
+	return s.guards.failure() != nil && s.abandoned.Err() == nil && !s.isDone()
 }
 
 // Stopping reports whether the node has begun to stop for good. The first node must have started.

@@ -1,6 +1,7 @@
 package supervisor_test
 
 import (
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -126,6 +127,9 @@ func TestDetachedVolumeRevealsOldCopy(t *testing.T) {
 			assert.Contains(t, m.output()[logged:], "waits for the volume")
 			assert.NotContains(t, m.output()[logged:], ended)
 			assert.Equal(t, before, tree(t, m.computer.Disk(), dataDir))
+			if strings.Contains(t.Name(), "embedded") {
+				assert.EqualValues(t, -1, m.leader.Load())
+			}
 			end(t, m)
 			time.Sleep(3 * time.Second)
 			assert.Contains(t, m.output()[logged:], ended)

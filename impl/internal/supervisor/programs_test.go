@@ -10,6 +10,7 @@ import (
 	"runtime"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -56,6 +57,8 @@ type member struct {
 
 	onlyJoins   bool // an embedded node has no Bootstrap
 	withoutJoin bool // it has no Join
+
+	leader atomic.Int64 // the last value from Leaders of an embedded node
 
 	mu  sync.Mutex
 	log strings.Builder // with the error that has ended the process; guarded by mu
@@ -159,6 +162,11 @@ func startEmbedded(t *testing.T, m *member) {
 	go func() {
 		n, err := replicated.Open(p.Context, cfg)
 		if err == nil {
+			go func() {
+				for leader := range n.Leaders(p.Context) {
+					m.leader.Store(int64(leader))
+				}
+			}()
 			select {
 			case <-signals:
 			case <-n.Done():

@@ -123,6 +123,7 @@ func TestConnectChoosesAnAddress(t *testing.T) {
 		"moved, and slow lookup": {silent, answer{slow, []string{second}}, second, slow},
 		"one address refuses":    {first, answer{0, []string{refusing, second}}, second, 0},
 		"one address is late":    {first, answer{0, []string{distant, second}}, second, fallbackDelay},
+		"one family is late":     {first, answer{0, []string{silent, distant, "fe80::1%a"}}, "[fe80::1%a]", fallbackDelay},
 		"distant":                {distant, answer{0, []string{distant}}, distant, time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {

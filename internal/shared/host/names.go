@@ -4,6 +4,7 @@ import (
 	"context"
 	"net"
 	"net/netip"
+	"slices"
 	"sync"
 	"time"
 )
@@ -120,9 +121,18 @@ func (e *nameEntry) lookUp(h *Host, name string, number int) {
 	if number > e.answered {
 		e.err = err
 		if err == nil {
-			e.addrs, e.answered = addrs, number
+			e.addrs, e.answered = otherFamilySecond(addrs), number
 		}
 	}
 	close(e.changed)
 	e.changed = make(chan struct{})
+}
+
+// otherFamilySecond orders addresses so that a broken family costs only one fallback delay, as in [net.Dialer].
+func otherFamilySecond(addrs []netip.Addr) []netip.Addr {
+	other := slices.IndexFunc(addrs, func(a netip.Addr) bool { return a.Unmap().Is4() != addrs[0].Unmap().Is4() })
+	if other < 0 {
+		return addrs
+	}
+	return slices.Concat(addrs[:1], addrs[other:other+1], addrs[1:other], addrs[other+1:])
 }

@@ -33,7 +33,14 @@ func lookup(ctx context.Context, name string) ([]netip.Addr, error) {
 	// A resolver merges overlapping lookups of a name, so a new one would wait for a query that was lost.
 	shared := net.DefaultResolver
 	own := net.Resolver{PreferGo: shared.PreferGo, StrictErrors: shared.StrictErrors, Dial: shared.Dial}
-	return own.LookupNetIP(ctx, "ip", name)
+	found, err := own.LookupIPAddr(ctx, name) // LookupNetIP would drop the zone of a link-local address
+	var addrs []netip.Addr
+	for _, a := range found {
+		if addr, ok := netip.AddrFromSlice(a.IP); ok {
+			addrs = append(addrs, addr.WithZone(a.Zone))
+		}
+	}
+	return addrs, err
 }
 
 func notify(to chan<- os.Signal, signals ...os.Signal) (stop func()) {

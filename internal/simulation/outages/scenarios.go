@@ -119,6 +119,8 @@ func (t *table) addElections() {
 	t.add("embedded/3/near/leader-refuses-5ms", atLeader(refusesFor(5*time.Millisecond)), limit(Elections, 0))
 	t.add("embedded/3/near/leader-refuses-30ms-on-slow-disks",
 		atLeader(everywhere(flushesTake(300*time.Millisecond)), after(2*time.Second), refusesFor(30*time.Millisecond)))
+	t.add("embedded/3/near/20ms-flushes-leader-refuses-30ms",
+		atLeader(everywhere(flushesTake(20*time.Millisecond)), after(2*time.Second), refusesFor(30*time.Millisecond)))
 	t.add("embedded/3/*/leader-refuses-50ms", atLeader(refusesFor(50*time.Millisecond)))
 	t.add("embedded/3/*/leader-refuses-10ms-beside-dead-voter", atLeader(favourite(withoutPower), refusesFor(10*time.Millisecond)))
 	t.add("embedded/*/*/transfer", atLeader(transfersToFavourite), needsElection)

@@ -54,7 +54,13 @@ type peer struct {
 	dialState *dialState
 	// reserved is set from Conn to Prepare. A trace has named the connection then, so a new address must wait.
 	reserved bool
+	// isStranger is set if the last response on conn shows another cluster or voter.
+	isStranger bool
 }
+
+// strangerPatience is how long a connection to a stranger is kept. Only a new connection can find out that the peer's name has
+// another address by now, but a misconfigured node should not open one for each retry.
+const strangerPatience = 250 * time.Millisecond
 
 // NewPool returns a pool without connections.
 func NewPool(cfg Config, group *lifecycle.Group, replica Replica) *Pool {
@@ -82,7 +88,8 @@ func (p *Pool) Conn(id core.ReplicaID, pipelined bool) *Conn {
 	}
 	current := p.cfg.Addresses.target(id)
 	if to.conn != nil {
-		if to.open == 0 && to.target == current {
+		mayHaveMoved := to.isStranger && time.Since(to.conn.created) >= strangerPatience
+		if to.open == 0 && to.target == current && !mayHaveMoved {
 			return to.conn
 		}
 		to.conn.drop() // the previous request was abandoned, or the peer's address changed
@@ -95,7 +102,7 @@ func (p *Pool) Conn(id core.ReplicaID, pipelined bool) *Conn {
 	}
 	c.client, c.created = dial.ClientID(c.Name), time.Now()
 	c.ctx, c.drop = context.WithCancel(p.group.Ctx)
-	to.conn, to.target, to.open = c, current, 0
+	to.conn, to.target, to.open, to.isStranger = c, current, 0, false
 	p.group.Go(c.run)
 	return c
 }
@@ -140,6 +147,8 @@ func (p *Pool) rateAddress(c *Conn, in *core.Input) {
 	if in.Kind == core.InputResponse {
 		code = in.Message.Error
 	}
+	strangers := []core.ErrorCode{core.InvalidVoterKey, wire.InconsistentClusterID, dial.ClusterAuthorizationFailed}
+	p.peers[c.Peer].isStranger = slices.Contains(strangers, code)
 	switch code {
 	case core.None, core.FencedLeaderEpoch: // a newer epoch is progress too
 		p.cfg.Addresses.served(c.Peer, c.Addr)
