@@ -159,8 +159,3 @@ func (c *Codec) AppendDescribeControllers(dst []byte, req *Request, leader core.
 	dst = appendResponseHeader(dst, req.Header)
 	return endFrame(r.AppendTo(dst), start)
 }
-
-// nodes returns the ids of the replicas with known endpoints, in ascending order.
-func (c *Codec) nodes() []core.ReplicaID {
-	return slices.Sorted(maps.Keys(c.endpointsByID()))
-}
