@@ -81,7 +81,7 @@ func (e *Program) tune(cfg *node.Config, m *machine) {
 	}
 	cfg.Trace, cfg.TraceCalls, cfg.TraceKey = m.trace, e.traceCalls, []byte(simcluster.TraceKey)
 	if e.c.BoundLatency {
-		cfg.Observer = &commitTimer{c: e.c} // Config.Metrics replaces it
+		cfg.Observer = &commitTimer{c: e.c, hasTinySegments: e.LogBytes == tinySegment} // Config.Metrics replaces it
 	}
 }
 

@@ -17,7 +17,16 @@ type commitTimer struct {
 	c        *simcluster.Cluster
 	end      core.Offset
 	appended []time.Time // of the uncommitted records before end
+	// hasTinySegments is set if a few dozen records fill a segment.
+	hasTinySegments bool
 }
+
+// tinySegment is the smallest size of a segment that a run draws.
+const tinySegment = 1 << 10
+
+// samplesPerCommit limits the weight of one commit if segments are tiny. A large batch then always pays for a new segment, and
+// its records alone would decide the median.
+const samplesPerCommit = 4
 
 func (t *commitTimer) Stepped(began, ended time.Time, s node.State) {
 	if s.Role != core.Leader || s.HighWatermark == core.UnknownOffset {
@@ -27,8 +36,10 @@ func (t *commitTimer) Stepped(began, ended time.Time, s node.State) {
 	for ; t.end < s.LogEnd; t.end++ {
 		t.appended = append(t.appended, began)
 	}
-	for len(t.appended) > int(s.LogEnd-s.HighWatermark) {
-		t.c.Locked(func() { t.c.Committed(ended.Sub(t.appended[0]), commitBound) })
+	for samples := 0; len(t.appended) > int(s.LogEnd-s.HighWatermark); samples++ {
+		if !t.hasTinySegments || samples < samplesPerCommit {
+			t.c.Locked(func() { t.c.Committed(ended.Sub(t.appended[0]), commitBound) })
+		}
 		t.appended = t.appended[1:]
 	}
 }

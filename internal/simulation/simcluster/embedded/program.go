@@ -86,7 +86,7 @@ const attemptUnits, openUnits = 3, 60
 func (e *Program) Begin(c *simcluster.Cluster) []simcluster.Action {
 	e.Attach(c)
 	r := e.random
-	e.LogBytes = simcluster.Pick[int64](r, 1<<10, 4<<10, 1<<20)
+	e.LogBytes = simcluster.Pick[int64](r, tinySegment, 4<<10, 1<<20)
 	if c.DamageTrial && r.OneIn(3) { // a log without a snapshot can lose the records that added the voters
 		e.LogBytes = 1 << 20
 	}
