@@ -24,7 +24,7 @@ type KnownFault struct {
 
 // KnownFaults is the one list of expected failures.
 var KnownFaults = []KnownFault{
-	{Name: "unfit-leaders-in-turn", Row: "embedded/5/near/unfit-leaders-drop-LB,LD,AL,AD,CL,CD,DL", Seed: 1072, Excess: 600},
+	{Name: "unfit-leaders-in-turn", Row: "embedded/5/near/unfit-leaders-drop-LB,LD,AL,AD,CL,CD,DL", Seed: 1072, Excess: 500},
 }
 
 // KnownKey returns the key of [Cluster].Counts for a known fault.
