@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"regexp"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -83,12 +84,13 @@ func TestEarlyRolesAreLoggedInOrder(t *testing.T) {
 // pausingFS pauses a process after one of its listings of a directory.
 type pausingFS struct {
 	fs.FS
-	listings, pauseAfter int
+	listings   atomic.Int64
+	pauseAfter int
 }
 
 func (f *pausingFS) List(dir string) ([]string, error) {
 	names, err := f.FS.List(dir)
-	if f.listings++; f.listings == f.pauseAfter {
+	if int(f.listings.Add(1)) == f.pauseAfter {
 		time.Sleep(2 * time.Second)
 	}
 	return names, err
