@@ -12,15 +12,8 @@ import (
 // refreshNames repeats the lookups, since a voter may move, or get its address only after this node has started.
 func (n *Node) refreshNames() {
 	const fetchTimeouts = 5
-	ticker := time.NewTicker(fetchTimeouts * time.Duration(n.coreCfg.FetchTimeout) * time.Millisecond)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ticker.C:
-			n.lookUpVoters(n.State().VoterSet)
-		case <-n.group.Ctx.Done():
-			return
-		}
+	for range n.group.Every(fetchTimeouts * time.Duration(n.coreCfg.FetchTimeout) * time.Millisecond) {
+		n.lookUpVoters(n.State().VoterSet)
 	}
 }
 

@@ -23,7 +23,7 @@ const (
 	// pooledConns is the number of idle connections that a node keeps for a while, for forwarded calls.
 	pooledConns = 32
 	// nodeGoroutines counts those of package node and its supervisor, the recorder's, and the program's first.
-	nodeGoroutines = 17
+	nodeGoroutines = 18
 	// A listener has one for the supervisor and one for the server. A connection has a reader and a writer.
 	goroutinesPerSocket = 2
 	// A node without a leader keeps dialing the others, and each attempt has a goroutine and timers.
