@@ -41,8 +41,6 @@ const (
 	campaignRuns = 300
 	// rareGoalRuns is that number for the other rare goals. About one run in 400 reaches the rarest.
 	rareGoalRuns = 3000
-	// printedSeeds is the number of seeds that the totals name for each known fault.
-	printedSeeds = 5
 )
 
 // programRuns implements -programs.
@@ -58,14 +56,12 @@ type programRuns struct {
 	runs, compared int
 	simulated, cpu time.Duration
 	counts         map[string]int
-	knownSeeds     map[string][]uint64 // the first few of each known fault, by its key in counts
 	failures       []failure
 	err            error
 }
 
 func (s *simulation) newProgramRuns(out string) (p *programRuns, err error) {
 	p = &programRuns{simulation: s, names: strings.Split(s.programs, ","), counts: map[string]int{}, failures: []failure{}}
-	p.knownSeeds = map[string][]uint64{}
 	if s.programs == "all" {
 		p.names = programs.Names
 	}
@@ -187,9 +183,6 @@ func (p *programRuns) runJob(out string, job programs.Job) (err error) {
 	}
 	for name, n := range result.Counts {
 		p.counts[name] += n
-		if strings.HasPrefix(name, simcluster.KnownKey("")) && len(p.knownSeeds[name]) < printedSeeds {
-			p.knownSeeds[name] = append(p.knownSeeds[name], job.Seed)
-		}
 	}
 	if p.script {
 		printEvents(p.stdout, result)
@@ -220,18 +213,12 @@ func (p *programRuns) compare(job programs.Job) (*simcluster.Failure, error) {
 }
 
 func (p *programRuns) printTotals() {
-	for _, group := range []string{"circumstance", "action", "path", "goal", "checked", "excuse", "known", "failed"} {
+	for _, group := range []string{"circumstance", "action", "path", "goal", "checked", "excuse", "failed"} {
 		var items []string
 		for _, key := range slices.Sorted(maps.Keys(p.counts)) {
-			name, ok := strings.CutPrefix(key, group+": ")
-			if !ok {
-				continue
+			if name, ok := strings.CutPrefix(key, group+": "); ok {
+				items = append(items, fmt.Sprint(name, " ", p.counts[key]))
 			}
-			item := fmt.Sprint(name, " ", p.counts[key])
-			if seeds := p.knownSeeds[key]; seeds != nil {
-				item += fmt.Sprint(", such as seeds ", seeds)
-			}
-			items = append(items, item)
 		}
 		fmt.Fprintf(p.stdout, "%-8s %s\n", group+":", cmp.Or(strings.Join(items, "; "), "none"))
 	}

@@ -33,14 +33,15 @@ package core
 //  17. A voter that is rejected stands again early, at most twice (retryEarly).
 //  18. Storing a vote extends the election timer by three times the duration of that store (voteStored).
 //
-// A winner that nobody can connect to resigns (expectFirstFetches):
+// A leader that no majority can connect to makes way:
 //
-//  19. It resigns one fetch timeout after a majority has learned of it.
-//  20. It resigns after about 0.3 s if the others can elect a leader without it.
+//  19. It resigns one fetch timeout after a majority has learned of its election (expectFirstFetches).
+//  20. It resigns after about 0.3 s if the others can elect a leader without it (expectFirstFetches).
+//  21. It stands half a second later than the others, until it has seen a leader with a majority (handicap).
 //
 // A leader that was suspected wrongly can be lost again soon:
 //
-//  21. After a refused connection, a fetch is not parked, since rule 2 applies again only once one is served (sendFetch).
+//  22. After a refused connection, a fetch is not parked, since rule 2 applies again only once one is served (sendFetch).
 //
 // For example, with default timeouts, leader 3 is killed when only voter 2 has its last record:
 //
@@ -101,7 +102,7 @@ func (r *Replica) rank() Ticks {
 }
 
 // turn returns a delay that lets a nearby voter hear of those with a lower rank before it stands.
-func (r *Replica) turn() Ticks { return r.rank() * max(r.cfg.ElectionTimeout/100, 1) }
+func (r *Replica) turn() Ticks { return r.rank()*max(r.cfg.ElectionTimeout/100, 1) + r.handicap() }
 
 // timeToStoreVote is a generous estimate, from the flushes of this replica's log.
 func (r *Replica) timeToStoreVote() Ticks {
@@ -146,7 +147,7 @@ func (r *Replica) leaderResigns(preferred []ReplicaKey) {
 	isTransfer := len(preferred) == 1
 	switch {
 	case r.cfg.PreVote && !isTransfer:
-		delay = min(delay, r.turn())
+		delay = min(delay+r.handicap(), r.turn())
 	case r.suspicion.sign == deniedLeading:
 		r.follow.deadline = r.now + r.cfg.FetchTimeout // the chosen voter gets its full time
 	}

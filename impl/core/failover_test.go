@@ -210,6 +210,27 @@ func TestLeaderWithoutFetchesResignsEarly(t *testing.T) {
 	require.Equal(t, Resigned, g.state().Role)
 }
 
+func TestLeaderWithoutAMajorityStandsLast(t *testing.T) {
+	for name, c := range map[string]struct{ leads, delay Ticks }{
+		"resigned":                {3000, 500},
+		"deposed without fetches": {2000, 500},
+		"deposed early":           {900, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			g := newRig(t, DiskState{}, nil).lead()
+			g.flush()
+			g.tick(g.now + c.leads)
+			delayAsSuccessor := func(epoch Epoch, highWatermark Offset) Ticks {
+				g.follow(epoch).reply(2, Message{Leader: 2, HighWatermark: highWatermark})
+				g.ask(2, Message{Kind: EndQuorumEpoch, Epoch: epoch, Preferred: voters(1, 3)})
+				return g.untilStanding()
+			}
+			require.Equal(t, c.delay, delayAsSuccessor(5, UnknownOffset))
+			require.Zero(t, delayAsSuccessor(6, 1), "after a leader that has committed")
+		})
+	}
+}
+
 func TestLeaderThatNobodyReachesResignsSooner(t *testing.T) {
 	const election = 30
 	// elected returns a leader of epoch 3, of which voter 3 knows.

@@ -36,6 +36,8 @@ type voterState struct {
 	fetched   bool // the voter has fetched since the check-quorum timer was set
 	beginDue  bool // a BeginQuorumEpoch is to be sent
 	answered  bool // the voter has answered a BeginQuorumEpoch, since any transfer began
+	// hasConnected is set once a fetch of the voter has arrived in this epoch, even one that diverges.
+	hasConnected bool
 	// disconnected is set if the idle connection to the voter has ended since the last heartbeat.
 	disconnected bool
 }
@@ -237,7 +239,7 @@ func (r *Replica) LeadsUntil() Ticks { return min(r.lead.checkQuorum, r.lead.fir
 func (r *Replica) noteQuorum(voter int) {
 	l := &r.lead
 	l.voters[voter].fetched = true
-	l.firstFetch.arrived()
+	r.noteConnection(voter)
 	n := 0
 	if r.self >= 0 {
 		n = 1

@@ -46,7 +46,7 @@ type Replica struct {
 	suspicion        suspicion
 	persistedAt      Ticks // the time of the latest step with an OpPersist
 	earlyRetries     int   // see maxRetries
-	lostQuorum       bool  // it has resigned for lack of fetches, and has not seen a leader with a majority since
+	lostQuorum       bool  // its leadership has ended for lack of fetches, and it has not seen a leader with a majority since
 
 	parked    []fetchRequest // voters' fetches waiting for new data
 	observers observerQueue

@@ -45,6 +45,7 @@ type resignedState struct {
 // toUnattached moves to a higher epoch with no known leader.
 func (r *Replica) toUnattached(epoch Epoch) {
 	r.assert(epoch > r.epoch, "became Unattached without a higher epoch")
+	r.noteDeposal()
 	switch r.role {
 	case Follower, Leader:
 		r.restartElectionTimer()
@@ -64,6 +65,7 @@ func (r *Replica) toFollower(epoch Epoch, leader ReplicaID) {
 	r.assert(epoch >= r.epoch, "became a Follower in an older epoch")
 	r.assert(epoch > r.epoch || r.role != Leader && r.role != Follower && r.role != Resigned, "a Leader, Follower or Resigned replica became a Follower in the same epoch")
 	r.assert(epoch > r.epoch || r.leader == NoReplica || r.leader == leader, "two leaders in one epoch")
+	r.noteDeposal()
 	if epoch > r.epoch || !r.cfg.PreVote {
 		// A follower never votes, so without Pre-Vote the vote is cleared once the leader is known. With Pre-Vote,
 		// a follower may become Prospective in the same epoch and must keep its vote.
@@ -73,7 +75,7 @@ func (r *Replica) toFollower(epoch Epoch, leader ReplicaID) {
 		r.suspicion, r.earlyRetries = suspicion{}, 0
 	}
 	r.role, r.epoch, r.leader = Follower, epoch, leader
-	r.follow = followerState{deadline: r.now + r.cfg.FetchTimeout}
+	r.follow = followerState{deadline: r.now + r.cfg.FetchTimeout + r.handicap()}
 	r.earlierLeader = NoReplica
 	r.peer(leader)
 	r.resetConnections()

@@ -19,6 +19,7 @@ import (
 	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/internal/simulation/programs"
 	"github.com/quorate/quorate/internal/simulation/simcluster"
+	"github.com/quorate/quorate/internal/simulation/simhost"
 )
 
 var (
@@ -86,7 +87,9 @@ func check(t *testing.T, s Scenario, stored row, slowShare float64) (runs []Meas
 	}
 	t.Log(s.Name, summarizeRow(s, runs, stored))
 	assert.Empty(t, exceeded)
-	checkLimits(t, s, runs)
+	for i, measures := range runs {
+		checkLimits(t, s, measures, *firstSeed+uint64(i))
+	}
 	return runs
 }
 
@@ -101,50 +104,31 @@ func runSeed(t *testing.T, s Scenario, seed uint64) Measures {
 		require.NoError(t, programs.Validate(run, t.TempDir(), s.isKraftd))
 	}
 	require.Nil(t, run.Failure, "seed %d", seed)
-	require.False(t, run.HasKnownEnd, "seed %d has no figures: %v", seed, run.Counts)
 	fmt.Fprintln(log, "seed", seed, measures)
 	return measures
 }
 
-// checkLimits requires every run to keep the scenario's promises, unless a known fault names the row.
-func checkLimits(t *testing.T, s Scenario, runs []Measures) {
-	known := knownFaultOf(s.Name)
-	if known.Name == "" || known.Excess > 0 {
-		for i, measures := range runs {
-			assert.Empty(t, brokenLimits(t, s, measures, known.Excess), "seed %d", *firstSeed+uint64(i))
-		}
-	}
-	if known.Name == "" {
-		return
-	}
-	showsFault := func(measures Measures) bool { return brokenLimits(t, s, measures, 0) != nil }
-	const orders = 30 // a seed repeats its faults, but not the order of its goroutines
-	for order := 0; known.Seed != 0 && order < orders && !slices.ContainsFunc(runs, showsFault); order++ {
-		measures, err := s.Run(known.Seed, io.Discard)
-		require.NoError(t, err)
-		runs = append(slices.Clip(runs), measures)
-	}
-	assert.True(t, slices.ContainsFunc(runs, showsFault), "the row keeps its limits: remove the known fault %s", known.Name)
-}
-
-func brokenLimits(t *testing.T, s Scenario, measures Measures, excess int) (broken []string) {
+// checkLimits requires a run to keep the scenario's promises.
+func checkLimits(t *testing.T, s Scenario, measures Measures, seed uint64) {
 	for m, most := range s.Limits {
 		require.Contains(t, measures, m)
-		if measures[m] > most+excess {
-			broken = append(broken, fmt.Sprintf("%s is %d, above the limit of %d", m, measures[m], most))
-		}
+		assert.LessOrEqual(t, measures[m], most, "%s with seed %d is above its limit", m, seed)
 	}
-	return broken
 }
 
-// knownFaultOf returns the fault that names a row, or the zero value.
-func knownFaultOf(row string) simcluster.KnownFault {
-	for _, f := range simcluster.KnownFaults {
-		if matches(f.Row, row) {
-			return f
-		}
+// In these graphs, the leader and one other voter can win elections, but not commit. With these seeds, which are one in
+// fifty, the other one deposes the leader, whose timer would then expire just as its successor resigns.
+func TestUnfitLeadersDoNotWinInTurn(t *testing.T) {
+	for seed, links := range map[uint64]string{
+		64:   "LC,AL,AC,CL,CB,DL,DC",
+		117:  "LC,LD,AL,AD,BL,BD,CD,DL,DC",
+		290:  "LD,BL,BD,CL,CD,DL,DA",
+		1072: "LB,LD,AL,AD,CL,CD,DL",
+	} {
+		var one table
+		one.add("embedded/5/near/"+links, atLeader(parseGraph(links).fault(simhost.Drop)), mustRecover)
+		checkLimits(t, one[0], runSeed(t, one[0], seed), seed)
 	}
-	return simcluster.KnownFault{}
 }
 
 func TestEveryScenarioHasBounds(t *testing.T) {
@@ -156,6 +140,6 @@ func TestEveryScenarioHasBounds(t *testing.T) {
 	assert.Subset(t, names, slices.Collect(maps.Keys(readSlowShares(t))))
 	assert.Len(t, graphsOfThree(), 37)
 	for name, r := range readResults(t) {
-		assert.True(t, r[Failed].bound < 100 || knownFaultOf(name).Name != "", "%s would pass without any service", name)
+		assert.Less(t, r[Failed].bound, 100, "%s would pass without any service", name)
 	}
 }

@@ -33,7 +33,7 @@ func (job Job) validate(run *simcluster.Cluster, p program) error {
 		return isKraftd(job.Program) && !run.KeepsDamage(n) || run.Failure != nil
 	})
 	err = errors.Join(err, export(job.Dir, run.World.Shared, simhost.SharedDir))
-	if err != nil || run.HasKnownEnd {
+	if err != nil {
 		return err
 	}
 	histories, err := job.writeHistories(p)

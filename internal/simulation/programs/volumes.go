@@ -25,7 +25,7 @@ func (job Job) performVolumes() (Result, error) {
 	}
 	run := volumes.Run(simcluster.Config{Seed: job.Seed, Schedule: job.Schedule, Voters: job.Voters, Production: true, Log: os.Stdout})
 	var err error
-	if run.Record && !run.HasKnownEnd {
+	if run.Record {
 		err = Validate(run, job.Dir, volumes.IsKraftd(job.Seed))
 		run.Counts[validatedRuns]++
 	}

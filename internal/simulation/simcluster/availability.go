@@ -228,5 +228,5 @@ func (c *Cluster) checkOutage(p *period) {
 	if waited <= bound {
 		return
 	}
-	c.Reportf("unavailable", "no write for %v%s, although the voters at %v are healthy and connected", waited, cause, Addrs(p.majority))
+	c.Failf("unavailable", "no write for %v%s, although the voters at %v are healthy and connected", waited, cause, Addrs(p.majority))
 }

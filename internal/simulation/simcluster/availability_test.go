@@ -117,24 +117,6 @@ func TestEachNodeMustServeItsCallers(t *testing.T) {
 	require.ErrorContains(t, failUntil(time.Minute).Failure, "starved: after the faults, 4 of 4 steady calls at entrance 2 fail")
 }
 
-func TestOnlyItsKindAndSignMakeAFailureKnown(t *testing.T) {
-	defer func(list []KnownFault) { KnownFaults = list }(KnownFaults)
-	KnownFaults = []KnownFault{{Name: "example", Kind: "lost", Sign: "its sign"}}
-	var hasContinued bool
-	run := runIdle(func(c *Cluster, _ *idleProgram) {
-		c.Reportf("lost", "with its sign")
-		c.Sleep(time.Second)
-		hasContinued = true
-		c.Failf("lost", "with its sign")
-	})
-	assert.True(t, hasContinued && run.HasKnownEnd)
-	assert.Nil(t, run.Failure)
-	assert.Equal(t, 1, run.Counts[KnownKey("example")])
-	for kind, message := range map[string]string{"lost": "with another sign", "stuck": "with its sign"} {
-		assert.NotNil(t, runIdle(func(c *Cluster, _ *idleProgram) { c.Reportf(kind, "%s", message) }).Failure)
-	}
-}
-
 func TestSecondProcessMustFail(t *testing.T) {
 	startTwice := func(script func(*Cluster, *simhost.Process) error) *Cluster {
 		return runIdle(func(c *Cluster, _ *idleProgram) {

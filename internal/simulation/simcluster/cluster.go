@@ -121,8 +121,6 @@ type Cluster struct {
 	Elapsed time.Duration
 	// Failure is nil if the run has passed.
 	Failure *Failure
-	// HasKnownEnd is set if a known fault has ended the run, after which its recordings and histories prove nothing.
-	HasKnownEnd bool
 	// Refused is set if a damage trial has ended early, because the quorum need not recover. DeletedSnapshot is set
 	// if a fault has deleted a snapshot or a log start that the node may not miss, because its log has the same records.
 	Refused, DeletedSnapshot bool
@@ -370,20 +368,11 @@ func (c *Cluster) Until(goal string, attempt func() error) {
 	}
 }
 
-// Failf ends the run with a failure, unless it has ended. A known fault ends it without one.
+// Failf ends the run with a failure, unless it has ended.
 func (c *Cluster) Failf(kind, format string, args ...any) {
 	if c.ctx.Err() == nil {
-		c.Reportf(kind, format, args...)
-		c.HasKnownEnd = c.Failure == nil
-		c.end()
-	}
-}
-
-// Reportf is [Cluster.Failf] for a failure that harms no later check. The run continues if the fault is known.
-func (c *Cluster) Reportf(kind, format string, args ...any) {
-	if f := (&Failure{kind, fmt.Sprintf(format, args...)}); c.ctx.Err() == nil && !c.isKnown(f) {
-		c.Failure = f
-		c.Logf("%v", f)
+		c.Failure = &Failure{kind, fmt.Sprintf(format, args...)}
+		c.Logf("%v", c.Failure)
 		c.end()
 	}
 }

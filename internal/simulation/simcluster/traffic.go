@@ -71,7 +71,7 @@ func (c *Cluster) checkCallers() {
 	for _, entrance := range c.program.Entrances() {
 		for err := c.starvation(callersAt[entrance], entrance); err != nil; err = c.starvation(callersAt[entrance], entrance) {
 			if c.Now() > limit {
-				c.Reportf("starved", "after the faults, %v", err)
+				c.Failf("starved", "after the faults, %v", err)
 				break
 			}
 			c.Sleep(c.Unit)

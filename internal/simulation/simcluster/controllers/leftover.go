@@ -33,7 +33,7 @@ func (k *Program) startOnLeftoverDisk(r simcluster.Random, _ *simcluster.Node) {
 		c.Sleep(r.UpTo(c.Unit / 2))
 	}
 	if hasInLog(broker, marker) && hasInLog(broker, earlierHost) {
-		c.Reportf("mixed", "a broker has appended records to the log of an earlier cluster with the same id")
+		c.Failf("mixed", "a broker has appended records to the log of an earlier cluster with the same id")
 	}
 	c.Counts["checked: leftover disk"]++
 }

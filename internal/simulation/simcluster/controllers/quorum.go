@@ -50,7 +50,7 @@ func (k *Program) checkListeners(q quorum) {
 	}
 	for _, n := range k.c.VoterNodes() {
 		if q.listeners[n.ID] == 1 {
-			k.c.Reportf("rejected", "the description of voter %d names only one of its two listeners", n.ID)
+			k.c.Failf("rejected", "the description of voter %d names only one of its two listeners", n.ID)
 		}
 	}
 }

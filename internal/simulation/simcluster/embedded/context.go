@@ -68,7 +68,7 @@ func (c *callContext) fail(what string) {
 	cluster := c.r.machine.e.c
 	cluster.Locked(func() {
 		if !c.r.machine.process.Dead() {
-			cluster.Reportf(BrokenPromise, "a call of %s at node %d %s", c.method, c.r.member.ID, what)
+			cluster.Failf(BrokenPromise, "a call of %s at node %d %s", c.method, c.r.member.ID, what)
 		}
 	})
 }

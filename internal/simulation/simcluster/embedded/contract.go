@@ -53,7 +53,7 @@ type keptCommand struct {
 // breaks reports a broken promise. What a killed process does to its machine has no effect.
 func (m *machine) breaks(format string, args ...any) {
 	if !m.process.Dead() {
-		m.e.c.Reportf(BrokenPromise, "node %d "+format, append([]any{m.id}, args...)...)
+		m.e.c.Failf(BrokenPromise, "node %d "+format, append([]any{m.id}, args...)...)
 	}
 }
 

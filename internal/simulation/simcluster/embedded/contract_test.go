@@ -47,10 +47,8 @@ func (c caller) view() func() {
 	return func() { write(io.Discard) }
 }
 
-// failureOf returns the failure of a run in which a script calls a machine, or "". No fault is known in it.
+// failureOf returns the failure of a run in which a script calls a machine, or "".
 func failureOf(e *Program, script func(caller)) string {
-	defer func(list []simcluster.KnownFault) { simcluster.KnownFaults = list }(simcluster.KnownFaults)
-	simcluster.KnownFaults = nil
 	run := simcluster.RunScript(simcluster.Config{Unit: time.Second}, nil, func(c *simcluster.Cluster) {
 		e.Attach(c)
 		n := c.AddUnsupervised(&simcluster.Node{ID: 1})

@@ -119,6 +119,6 @@ func (e *Program) checkRate() {
 		if perTransaction := writers * rounds / max(1, m.transactions-before); batches && perTransaction < writers/4 {
 			why = fmt.Sprintf(", since it gets only %d commands in each transaction", perTransaction)
 		}
-		c.Reportf("slow", "%d writers at node %d take %v, and its machine would allow %v%s", writers, n.ID, took, rounds*round, why)
+		c.Failf("slow", "%d writers at node %d take %v, and its machine would allow %v%s", writers, n.ID, took, rounds*round, why)
 	}
 }

@@ -73,7 +73,6 @@ func Run(cfg simcluster.Config) *simcluster.Cluster {
 	switch {
 	case limit == noLimit:
 		c.Counts[outsideLimits]++
-	case c.HasKnownEnd:
 	case c.Failure == nil:
 		c.Counts[fmt.Sprintf("excuse: limit (%s), unharmed", limit)]++
 	case len(r.changed) > 0 && limit.excuses(c.Failure.Kind):
