@@ -36,7 +36,7 @@ package core
 // A leader that no majority can connect to makes way:
 //
 //  19. It resigns one fetch timeout after a majority has learned of its election (expectFirstFetches).
-//  20. It resigns after about 0.3 s if the others can elect a leader without it (expectFirstFetches).
+//  20. It resigns after about 0.3 s if nobody fetches, and the others can elect a leader without it (expectFirstFetches).
 //  21. It stands half a second later than the others, until it has seen a leader with a majority (handicap).
 //
 // A leader that was suspected wrongly can be lost again soon:

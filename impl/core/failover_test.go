@@ -211,15 +211,22 @@ func TestLeaderWithoutFetchesResignsEarly(t *testing.T) {
 }
 
 func TestLeaderWithoutAMajorityStandsLast(t *testing.T) {
-	for name, c := range map[string]struct{ leads, delay Ticks }{
-		"resigned":                {3000, 500},
-		"deposed without fetches": {2000, 500},
-		"deposed early":           {900, 0},
+	for name, c := range map[string]struct {
+		leads, delay Ticks
+		deposedBy    MessageKind
+	}{
+		"resigned":               {3000, 500, Vote},
+		"deposed by a leader":    {1500, 500, BeginQuorumEpoch},
+		"deposed by a candidate": {1500, 500, Vote},
+		"deposed early":          {900, 0, Vote},
 	} {
 		t.Run(name, func(t *testing.T) {
 			g := newRig(t, DiskState{}, nil).lead()
 			g.flush()
+			g.reply(2, Message{Leader: 1})
 			g.tick(g.now + c.leads)
+			g.ask(2, Message{Kind: c.deposedBy, Epoch: 4})
+			require.Equal(t, Epoch(4), g.state().Epoch)
 			delayAsSuccessor := func(epoch Epoch, highWatermark Offset) Ticks {
 				g.follow(epoch).reply(2, Message{Leader: 2, HighWatermark: highWatermark})
 				g.ask(2, Message{Kind: EndQuorumEpoch, Epoch: epoch, Preferred: voters(1, 3)})

@@ -30,10 +30,9 @@ func (f *fetchRequest) hasten(r *Replica) {
 // handleFetchRequest answers or parks a fetch.
 func (r *Replica) handleFetchRequest(in *Input) {
 	m := in.Message
-	voter := voterIndex(r.voters, m.From)
-	observer := voter < 0
-	if !observer && r.role == Leader {
-		r.noteConnection(voter) // even if its log diverges
+	observer := voterIndex(r.voters, m.From) < 0
+	if !observer {
+		r.lead.firstFetch.arrived() // even if its log diverges
 	}
 	awaitsTurn := observer && r.awaitsTurn(m) // before the fetch is recorded
 	answer, readTo := r.fetchRequest(m)

@@ -1,30 +1,14 @@
 package core
 
-// A candidate asks for votes on its own connections, so it can win although no majority can connect to it. Such a leader never commits.
+// A candidate asks for votes on its own connections, so it can win although nobody can connect to it. Such a leader never commits.
 
-// firstFetch is a new leader's wait for a sign that a majority can connect to it.
+// firstFetch is a new leader's wait for a sign that some voter can connect to it.
 type firstFetch struct {
 	isUrgent bool // the leader may resign before a fetch timeout has passed
 	deadline Ticks
 }
 
-// noteConnection records that a voter can connect to the leader. A majority of those, with the leader, ends its urgent wait.
-func (r *Replica) noteConnection(voter int) {
-	l := &r.lead
-	if !l.firstFetch.isUrgent {
-		return
-	}
-	l.voters[voter].hasConnected = true
-	connected := 0
-	for i := range l.voters {
-		if i == r.self || l.voters[i].hasConnected {
-			connected++
-		}
-	}
-	if connected >= majority(len(l.voters)) {
-		l.firstFetch = firstFetch{deadline: Never}
-	}
-}
+func (f *firstFetch) arrived() { *f = firstFetch{deadline: Never} }
 
 // mayResignEarly reports whether a new leader's wait is urgent. It is if the previous leader has worked.
 func (r *Replica) mayResignEarly() bool {
@@ -35,7 +19,7 @@ func (r *Replica) mayResignEarly() bool {
 //
 // Once a majority knows of it, it waits one fetch timeout. By then, voters that have not fetched have given up on it themselves.
 //
-// If those voters are a majority without it, and too few of them fetch, it resigns sooner. Its own election has shown how long
+// If those voters are a majority without it, and none of them fetches, it resigns sooner. Its own election has shown how long
 // connections and flushes take. In case they have become slower, the next leader waits the whole time.
 func (r *Replica) expectFirstFetches() {
 	l := &r.lead
@@ -64,13 +48,13 @@ func (r *Replica) expectFirstFetches() {
 // noteDeposal is called before a replica adopts another epoch or leader. Followers give up on a leader before its check-quorum
 // timer expires, so a leader that has missed a majority for half a fetch timeout counts as if it had resigned for that reason.
 func (r *Replica) noteDeposal() {
-	if r.role == Leader && r.now >= r.lead.checkQuorum-r.cfg.FetchTimeout {
+	if r.role == Leader && r.now >= r.lead.quorumSince+r.cfg.FetchTimeout/2 {
 		r.lostQuorum = true
 	}
 }
 
 // handicap delays a former leader from which no majority has fetched. Its log is often the longest, so two such voters
-// could otherwise win in turn, and never commit.
+// could otherwise win in turn, and never commit. It applies to the replica's turn, and to its wait for a leader's first response.
 func (r *Replica) handicap() Ticks {
 	if r.lostQuorum && r.cfg.PreVote {
 		return r.cfg.ElectionTimeout / 2

@@ -11,6 +11,7 @@ type leaderState struct {
 	scratch       []Offset
 	progress      []Progress // progress of all fetching replicas, for Describe
 	checkQuorum   Ticks      // when the leader resigns unless a majority has fetched
+	quorumSince   Ticks      // when the check-quorum timer was last restarted
 	hadQuorum     bool       // a majority has fetched in this epoch
 	firstFetch    firstFetch
 	heartbeat     Ticks      // when to check which voters need a BeginQuorumEpoch
@@ -36,8 +37,6 @@ type voterState struct {
 	fetched   bool // the voter has fetched since the check-quorum timer was set
 	beginDue  bool // a BeginQuorumEpoch is to be sent
 	answered  bool // the voter has answered a BeginQuorumEpoch, since any transfer began
-	// hasConnected is set once a fetch of the voter has arrived in this epoch, even one that diverges.
-	hasConnected bool
 	// disconnected is set if the idle connection to the voter has ended since the last heartbeat.
 	disconnected bool
 }
@@ -226,6 +225,7 @@ func (r *Replica) restartCheckQuorum() {
 	for i := range l.voters {
 		l.voters[i].fetched = false
 	}
+	l.quorumSince = r.now
 	l.checkQuorum = r.now + r.cfg.FetchTimeout + r.cfg.FetchTimeout/2
 	if len(l.voters) == 1 && r.self == 0 {
 		l.checkQuorum = Never
@@ -239,7 +239,7 @@ func (r *Replica) LeadsUntil() Ticks { return min(r.lead.checkQuorum, r.lead.fir
 func (r *Replica) noteQuorum(voter int) {
 	l := &r.lead
 	l.voters[voter].fetched = true
-	r.noteConnection(voter)
+	l.firstFetch.arrived()
 	n := 0
 	if r.self >= 0 {
 		n = 1

@@ -194,6 +194,7 @@ func (t *table) addProduction() {
 	t.add("embedded/3/distant/idle-leader-killed", atLeader(killed), idles(11*time.Minute))
 	t.add("*/3/near/forgotten-links-leader-killed", atLeader(killed), behind(simhost.Network{IdleLimit: 5 * second}), idles(10*second))
 	t.add("embedded/3/near/800ms-dials-leader-killed", atLeader(everywhere(dialsTake(800*ms)), killed))
+	t.add("embedded/5/near/two-slow-dialers-leader-killed", atLeader(followersFrom(2, dialsTake(800*ms)), killed))
 	t.add("*/3/near/unmounted-leader", atLeader(untilEnd(simcluster.Unmount)), mustRecover, func(s *Scenario) { s.mayExit = true })
 
 	isDynamic := func(s *Scenario) { s.isDynamic = true }
