@@ -286,7 +286,7 @@ var Models = []Model{
 			Stand: kraft.Stand(kraft.JustA, kraft.JustC), Deep: true,
 		},
 		Of: Five, Meets: "FiveMet", Controllers: 3, Bootstraps: true, Files: fresh, ClusterID: true, LazyStandbys: true,
-		Crashing: kraft.JustA, // as the leader of epoch 1 or a follower in epoch 2; each other node would multiply the states
+		Crashing: kraft.JustA, // as the leader of epoch 1 or a follower in epoch 2; each other node adds about as many states
 	},
 	{
 		Model: kraft.Model{
