@@ -53,7 +53,7 @@ func (r *resetRun) event(e *event.Event) error {
 // A dropped connection raises no epoch: a follower stands, or grants a pre-vote, only after the leader has refused it. If that
 // happens to a majority at once, they elect another leader, as in about one of these runs in ten. That is the price of the quick
 // election after a kill (docs/availability.md).
-func TestDroppedConnectionsRaiseNoEpoch(t *testing.T) {
+func TestDroppedConnectionsRarelyRaiseTheEpoch(t *testing.T) {
 	testlevel.RequireUnlessSet(t, testlevel.Merge, "QUORATE_SEEDS")
 	const sample = 24 // fewer runs say little about the share of those with an election
 	runs, replaced, doubts := int(seeds(sample)), 0, 0

@@ -29,7 +29,7 @@ REPEATS ?= 10
 repeat: ## Repeat the tests that start processes or use the real clock, under load (REPEATS=10, PACKAGES, TESTLEVEL)
 	@go build -o bin/tools/ $(PLAN)
 	@GOMEMLIMIT=$(TESTLIMIT) GOGC=$(TESTGOGC) $(call script,repeat) $(REPEATS) $(JOBS) \
-		'$(if $(PACKAGES),./,$(filter-out $(WRAPPERS),$(TESTED)))' $(or $(PACKAGES),./...)
+		'$(if $(PACKAGES),./,$(TESTED))' $(or $(PACKAGES),./...)
 
 wrappers: ## Test the modules that wrap cloud stores, bbolt and the peers of benchmarks
 	@$(call in_modules,$(WRAPPERS)) env $(TEST) $(TESTFLAGS) ./...

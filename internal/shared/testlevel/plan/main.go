@@ -39,14 +39,15 @@ func main() {
 	}
 }
 
-// testPackage is a package with the paths of its test files.
+// testPackage is a package with the paths of its test files, and of its other sources.
 type testPackage struct {
-	path  string
-	files []string
+	path           string
+	files, sources []string
 }
 
 func listPackages(listArgs []string) (all []testPackage, err error) {
-	const format = "{{.ImportPath}}\t{{.Dir}}{{range .TestGoFiles}}\t{{.}}{{end}}{{range .XTestGoFiles}}\t{{.}}{{end}}"
+	const format = "{{.ImportPath}}\t{{.Dir}}{{range .GoFiles}}\t{{.}}{{end}}" +
+		"{{range .TestGoFiles}}\t{{.}}{{end}}{{range .XTestGoFiles}}\t{{.}}{{end}}"
 	list := exec.Command("go", append([]string{"list", "-f", format}, listArgs...)...)
 	list.Stderr = os.Stderr
 	out, err := list.Output()
@@ -55,11 +56,15 @@ func listPackages(listArgs []string) (all []testPackage, err error) {
 	}
 	for line := range strings.Lines(string(out)) {
 		fields := strings.Split(strings.TrimSpace(line), "\t")
-		path, dir, files := fields[0], fields[1], fields[2:]
-		for i := range files {
-			files[i] = filepath.Join(dir, files[i])
+		p, dir := testPackage{path: fields[0]}, fields[1]
+		for _, name := range fields[2:] {
+			if strings.HasSuffix(name, "_test.go") {
+				p.files = append(p.files, filepath.Join(dir, name))
+			} else {
+				p.sources = append(p.sources, filepath.Join(dir, name))
+			}
 		}
-		all = append(all, testPackage{path, files})
+		all = append(all, p)
 	}
 	return all, nil
 }
@@ -91,7 +96,10 @@ func printTimed(listArgs []string) error {
 		return err
 	}
 	for _, p := range all {
-		tests, err := timedTests(p.files)
+		if len(p.files) == 0 {
+			continue
+		}
+		tests, err := timedTests(p.files, p.sources)
 		if err != nil {
 			return err
 		}

@@ -20,10 +20,11 @@ var (
 	systemMarkers = []string{
 		"exec.Command", "exec.CommandContext", "launch.Start", "launch.StartLogged", "launch.StartTest",
 		"net.Listen", "loopback.Addr", "loopback.Hold", "httptest.NewServer", "httptest.NewTLSServer",
+		"node.Start", "replicated.Open", "chromium.Run", "signal.Notify",
 	}
 	// clockMarkers are those with which it waits for a clock. That clock is virtual if it also uses virtualMarkers.
 	clockMarkers = []string{
-		"time.Sleep", "time.After", "time.AfterFunc", "time.NewTimer", "time.NewTicker", "context.WithTimeout",
+		"time.Sleep", "time.After", "time.AfterFunc", "time.NewTimer", "time.NewTicker", "time.Since", "context.WithTimeout",
 		"require.Eventually", "require.EventuallyWithT", "require.Never", "assert.Eventually", "assert.Never",
 	}
 	virtualMarkers = []string{"synctest.Test", "simhost.NewWorld"}
@@ -36,24 +37,30 @@ func testsOf(level string, files []string) ([]string, error) {
 }
 
 // timedTests returns the tests in the files of a package that start processes, open sockets or use the real clock.
-func timedTests(files []string) ([]string, error) {
+// The first two may also happen in the package's other sources.
+func timedTests(files, sources []string) ([]string, error) {
 	users, err := parseUsage(files)
 	if err != nil {
 		return nil, err
 	}
+	allUsers, err := parseUsage(slices.Concat(files, sources))
+	if err != nil {
+		return nil, err
+	}
 	delete(users, "_") // it would connect unrelated declarations
-	system := users.reach(systemMarkers)
-	if slices.Contains(system, "TestMain") { // it prepares a program for all tests
+	delete(allUsers, "_")
+	if slices.Contains(users.reach(systemMarkers), "TestMain") { // it prepares a program for all tests
 		return onlyTests(users.reach([]string{"testing.T"})), nil
 	}
 	virtual := users.reach(virtualMarkers)
 	realClock := slices.DeleteFunc(users.reach(clockMarkers), func(name string) bool { return slices.Contains(virtual, name) })
-	return onlyTests(append(system, realClock...)), nil
+	return onlyTests(append(allUsers.reach(systemMarkers), realClock...)), nil
 }
 
 func onlyTests(names []string) (tests []string) {
 	for _, name := range names {
-		if strings.HasPrefix(name, "Test") && name != "TestMain" || strings.HasPrefix(name, "Fuzz") {
+		isTest := strings.HasPrefix(name, "Test") && name != "TestMain"
+		if isTest || strings.HasPrefix(name, "Fuzz") || strings.HasPrefix(name, "Example") {
 			tests = append(tests, name)
 		}
 	}

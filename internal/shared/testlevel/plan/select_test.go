@@ -54,18 +54,27 @@ func TestVirtual(t *testing.T) { simulate(); time.Sleep(1) }
 func TestTimedSelection(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "p_test.go")
 	require.NoError(t, os.WriteFile(file, []byte(timedSample), 0o600))
-	found, err := timedTests([]string{file})
+	found, err := timedTests([]string{file}, nil)
 	require.NoError(t, err)
 	require.Equal(t, "^(TestClock|TestProcess|TestSocket)$", patternOf(found))
 
 	const main = `func TestMain(m *testing.M) { exec.Command("go", "build") }`
 	require.NoError(t, os.WriteFile(file, []byte(timedSample+main), 0o600))
-	found, err = timedTests([]string{file})
+	found, err = timedTests([]string{file}, nil)
 	require.NoError(t, err)
 	require.Equal(t, "^(TestClock|TestProcess|TestPure|TestSocket|TestVirtual)$", patternOf(found))
 }
 
-// Only test files are searched, so a library's function that asks for the level has to be a marker itself.
+func TestProcessThatThePackageStarts(t *testing.T) {
+	tests, source := filepath.Join(t.TempDir(), "p_test.go"), filepath.Join(t.TempDir(), "p.go")
+	require.NoError(t, os.WriteFile(tests, []byte(`package p; func Example() { run() }; func TestPure() { add() }`), 0o600))
+	require.NoError(t, os.WriteFile(source, []byte(`package p; func run() { exec.Command("x") }; func add() {}`), 0o600))
+	found, err := timedTests([]string{tests}, []string{source})
+	require.NoError(t, err)
+	require.Equal(t, []string{"Example"}, found)
+}
+
+// Only test files are searched for levels, so a library's function that asks for the level has to be a marker itself.
 func TestLibrariesThatAskAreMarkers(t *testing.T) {
 	libraries := importersOfTestlevel(t)
 	require.NotEmpty(t, libraries)
