@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -203,8 +204,10 @@ func TestStallsAreReported(t *testing.T) {
 			r := newCatchUpRun(t, c.cfg, 1_000_000)
 			c.fault(r)
 			r.join()
-			r.writeUntil(c.writes, time.Minute, func() bool { return r.observer.Network().Stalls.Total[reason] > 0 })
-			require.Contains(t, r.observer.Trouble(), c.want)
+			// Trouble names only the latest stall, and a leader that deletes its log may delete the next snapshot too.
+			r.writeUntil(c.writes, time.Minute, func() bool {
+				return r.observer.Network().Stalls.Total[reason] > 0 && strings.Contains(r.observer.Trouble(), c.want)
+			})
 			require.Contains(t, logged.String(), "reason="+reason.String())
 
 			// One more snapshot replaces a corrupt one. Then the writes nearly stop, since a busy machine
