@@ -30,7 +30,7 @@ package core
 // A failed attempt is repeated soon, and a slow one is not interrupted:
 //
 //  16. A voter without a leader that rejects a shorter log stands in its turn (standInstead).
-//  17. A voter that is rejected stands again early, at most twice (retryEarly).
+//  17. A voter that is rejected stands again early, at most twice. After a fetch timeout, it also needs a rival (rejected).
 //  18. Storing a vote extends the election timer by three times the duration of that store (voteStored).
 //
 // A leader that no majority can connect to makes way:
@@ -42,6 +42,10 @@ package core
 // A leader that was suspected wrongly can be lost again soon:
 //
 //  22. After a refused connection, a fetch is not parked, since rule 2 applies again only once one is served (sendFetch).
+//
+// A needless election costs more on slow disks:
+//
+//  23. The turns are four flushes apart if that is longer than 10 ms, up to 100 ms (turn).
 //
 // For example, with default timeouts, leader 3 is killed when only voter 2 has its last record:
 //
@@ -68,7 +72,8 @@ type suspicion struct {
 type sign uint8
 
 const (
-	refusedConnection sign = iota + 1
+	noSign sign = iota
+	refusedConnection
 	// deniedLeading means that the leader has answered a fetch with NotLeaderOrFollower.
 	deniedLeading
 	endedEpoch
@@ -101,8 +106,13 @@ func (r *Replica) rank() Ticks {
 	return rank
 }
 
-// turn returns a delay that lets a nearby voter hear of those with a lower rank before it stands.
-func (r *Replica) turn() Ticks { return r.rank()*max(r.cfg.ElectionTimeout/100, 1) + r.handicap() }
+// turn returns a delay that lets a nearby voter hear of those with a lower rank before it stands. It grows on a slow disk,
+// where a needless election costs more than the wait for a leader that has only refused connections for a moment.
+func (r *Replica) turn() Ticks {
+	shortest := max(r.cfg.ElectionTimeout/100, 1)
+	step := max(shortest, min(r.timeToStoreVote(), r.patience()))
+	return r.rank()*step + r.handicap()
+}
 
 // timeToStoreVote is a generous estimate, from the flushes of this replica's log.
 func (r *Replica) timeToStoreVote() Ticks {
@@ -184,6 +194,7 @@ func (r *Replica) answeredPreVote(m *Message, granted bool) {
 	if rival < 0 || !r.mayStand() {
 		return
 	}
+	r.nominee.hasRival = true
 	if granted {
 		r.giveWay(rival, m)
 	} else {
@@ -241,10 +252,15 @@ func (r *Replica) turnLeavesTimeForRival() bool {
 // rejected handles a voter's "no" to this replica's vote or pre-vote.
 func (r *Replica) rejected(by *peer) {
 	leaderIsBack := by.id == r.leader && r.suspicion.sign == refusedConnection
+	leaderIsOnlySilent := r.leader != NoReplica && r.suspicion.sign == noSign
 	roundTrip := r.now - by.sent
 	switch {
 	case r.role == Prospective && leaderIsBack:
 		r.abandonPreVote() // the leader may need this voter's fetches to commit
+	case leaderIsOnlySilent && !r.nominee.hasRival:
+		// The voter either stands after its own timeout, or still reaches the leader. A leader without a majority then
+		// resigns, and prefers that voter, which is more likely to be reachable than this replica.
+		// But if a rival has asked already, its request may have overtaken this answer, and it would not ask again.
 	case r.nominee.retriesEarly: // several rejections in one round count once
 	case r.role == Prospective:
 		// The voter may not have noticed the loss of the leader yet.

@@ -302,6 +302,7 @@ func TestCrossingPreVotes(t *testing.T) {
 func TestRejectedPreVoteIsRetriedEarlyTwice(t *testing.T) {
 	g := caughtUp(t, nil)
 	for range 2 { // a served fetch allows new retries
+		g.ask(2, Message{Kind: EndQuorumEpoch, Epoch: 2})
 		g.untilStanding()
 		for _, delay := range []Ticks{110, 110, 2000} {
 			g.reply(2, Message{Leader: 2})
@@ -309,6 +310,25 @@ func TestRejectedPreVoteIsRetriedEarlyTwice(t *testing.T) {
 			require.Equal(t, delay, g.untilStanding())
 		}
 		g.follow(2).reply(2, Message{Leader: 2, HighWatermark: UnknownOffset})
+	}
+}
+
+func TestNoEarlyRetryAfterATimeoutWithoutARival(t *testing.T) {
+	g := caughtUp(t, nil)
+	require.False(t, g.grantsPreVote(3, 2), "a request before its own round does not count")
+	g.untilStanding()
+	g.reply(2, Message{Leader: 2})
+	g.reply(3, Message{Leader: 2})
+	require.Equal(t, g.r.cfg.FetchTimeout, g.untilStanding())
+}
+
+func TestTurnGrowsOnASlowDisk(t *testing.T) {
+	for flush, turn := range map[Ticks]Ticks{1: 10, 8: 32, 300: 100} {
+		g := newRig(t, DiskState{}, nil).lead()
+		g.now = g.r.flushTime.began + flush
+		g.flush()
+		g.follow(5).reply(2, Message{Leader: 2, HighWatermark: UnknownOffset})
+		require.Equal(t, turn, g.refuse(2).untilStanding())
 	}
 }
 

@@ -14,6 +14,8 @@ type nomineeState struct {
 	oldPeer bool
 	// retriesEarly is set once a rejection has shortened this round.
 	retriesEarly bool
+	// hasRival is set once another voter has asked for a pre-vote during this round.
+	hasRival bool
 	// Without Pre-Vote, a candidate backs off after each lost election, for longer each time.
 	retries      int
 	backingOff   bool
@@ -25,7 +27,8 @@ func (n *nomineeState) start(voters []ReplicaKey, self int) {
 	if self >= 0 {
 		n.votes[self] = granted
 	}
-	n.backingOff, n.oldPeer, n.retriesEarly = false, false, false
+	n.backingOff, n.oldPeer = false, false
+	n.retriesEarly, n.hasRival = false, false
 }
 
 type followerState struct {
