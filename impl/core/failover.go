@@ -21,7 +21,7 @@ package core
 // Only one voter should become a candidate, since two would split the vote:
 //
 //  10. The voters' turns are 10 ms apart, in the order of the voter set (turn).
-//  11. A voter that stands gives way for 100 ms to a rival with a longer log, or else a lower id (giveWay).
+//  11. A voter that stands gives way for 100 ms and its turn to a rival with a longer log, or else a lower id (giveWay).
 //  12. It also gives way to a rival that has rejected it (giveWay).
 //  13. A follower that is about to stand gives way to any rival whose pre-vote it grants (giveWay).
 //  14. But it keeps its turn if the rival is near enough to ask for votes before that (turnLeavesTimeForRival).
@@ -30,7 +30,8 @@ package core
 // A failed attempt is repeated soon, and a slow one is not interrupted:
 //
 //  16. A voter without a leader that rejects a shorter log stands in its turn (standInstead).
-//  17. A voter that is rejected stands again early, at most twice. After a fetch timeout, it also needs a rival (rejected).
+//  17. A voter that is rejected stands again early, at most twice. A pre-vote against a leader that has only timed out
+//     is repeated only if a rival has asked during it (rejected).
 //  18. Storing a vote extends the election timer by three times the duration of that store (voteStored).
 //
 // A leader that no majority can connect to makes way:
@@ -45,7 +46,7 @@ package core
 //
 // A needless election costs more on slow disks:
 //
-//  23. The turns are four flushes apart if that is longer than 10 ms, up to 100 ms (turn).
+//  23. For its turn, a voter replaces the 10 ms by four of its own flushes if those take longer, up to 100 ms (turn).
 //
 // For example, with default timeouts, leader 3 is killed when only voter 2 has its last record:
 //
@@ -108,10 +109,11 @@ func (r *Replica) rank() Ticks {
 
 // turn returns a delay that lets a nearby voter hear of those with a lower rank before it stands. It grows on a slow disk,
 // where a needless election costs more than the wait for a leader that has only refused connections for a moment.
-func (r *Replica) turn() Ticks {
-	shortest := max(r.cfg.ElectionTimeout/100, 1)
-	step := max(shortest, min(r.timeToStoreVote(), r.patience()))
-	return r.rank()*step + r.handicap()
+func (r *Replica) turn() Ticks { return r.turnWithStep(min(r.timeToStoreVote(), r.patience())) }
+
+// turnWithStep returns the replica's turn if turns are a step apart, or 10 ms if that is more.
+func (r *Replica) turnWithStep(step Ticks) Ticks {
+	return r.rank()*max(step, r.cfg.ElectionTimeout/100, 1) + r.handicap()
 }
 
 // timeToStoreVote is a generous estimate, from the flushes of this replica's log.
@@ -209,8 +211,10 @@ func (r *Replica) standInstead(rival int) {
 	switch {
 	case r.role == Follower && r.suspicion.active:
 		r.standAt(min(r.follow.deadline, r.now+r.turn()))
-	case mayStillVote, r.wasRejectedBy(rival):
+	case mayStillVote:
 		r.standAt(min(r.electionDeadline, r.now+r.turn()))
+	case r.wasRejectedBy(rival): // it has waited for the leader already, so a slow disk is no reason to wait longer
+		r.standAt(min(r.electionDeadline, r.now+r.turnWithStep(0)))
 	}
 }
 

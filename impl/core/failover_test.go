@@ -329,6 +329,10 @@ func TestTurnGrowsOnASlowDisk(t *testing.T) {
 		g.flush()
 		g.follow(5).reply(2, Message{Leader: 2, HighWatermark: UnknownOffset})
 		require.Equal(t, turn, g.refuse(2).untilStanding())
+
+		g.reply(3, Message{Leader: 2})
+		require.False(t, g.grantsPreVote(3, 0))
+		require.Equal(t, Ticks(10), g.untilStanding(), "the only voter that can win asks again soon")
 	}
 }
 
