@@ -268,28 +268,29 @@ func (r *Replica) rejected(by *peer) {
 	case r.nominee.retriesEarly: // several rejections in one round count once
 	case r.role == Prospective:
 		// The voter may not have noticed the loss of the leader yet.
-		r.retryEarly(roundTrip)
+		r.retryEarly(roundTrip + r.turn())
 	default:
-		// The vote may be split, so each candidate waits for a different number of round trips.
-		r.retryEarly(2 * r.rank() * roundTrip)
+		// The vote may be split, so each candidate waits for a different number of round trips. That replaces
+		// its turn: a longer wait would favour a voter that no candidate can reach.
+		r.retryEarly(2*r.rank()*roundTrip + r.handicap())
 	}
 }
 
 // missedCandidate handles a pre-vote that is rejected with a later epoch. The candidate of that epoch has not asked this
 // replica, and so may reach no majority.
 func (r *Replica) missedCandidate(roundTrip Ticks) {
-	r.retryEarly(storesPerElection * (roundTrip + r.timeToStoreVote()))
+	r.retryEarly(storesPerElection*(roundTrip+r.timeToStoreVote()) + r.turn())
 }
 
 // retryEarly shortens the election timer after a rejection. rest is the time in which the current round may still
-// produce a winner.
+// produce a winner, including the wait for voters of a lower rank.
 func (r *Replica) retryEarly(rest Ticks) {
 	if !r.cfg.PreVote || !r.mayStand() || r.earlyRetries == maxRetries {
 		return
 	}
 	r.earlyRetries++
 	r.nominee.retriesEarly = true
-	r.electionDeadline = min(r.electionDeadline, r.now+rest+r.patience()+r.turn())
+	r.electionDeadline = min(r.electionDeadline, r.now+rest+r.patience())
 }
 
 // storesPerElection counts the election states that are stored in a row: the candidate's, a voter's and the winner's.

@@ -173,12 +173,12 @@ func TestSplitVoteIsRetriedEarlyTwice(t *testing.T) {
 		require.Equal(t, Candidate, g.state().Role)
 		return g.untilStanding()
 	}
-	require.Equal(t, Ticks(110+2*roundTrip), split())
-	require.Equal(t, Ticks(110+2*roundTrip), split())
+	require.Equal(t, Ticks(100+2*roundTrip), split())
+	require.Equal(t, Ticks(100+2*roundTrip), split())
 	require.GreaterOrEqual(t, split(), g.r.cfg.ElectionTimeout-roundTrip)
 	g.follow(9)
 	g.r.earlyRetries = maxRetries // its first pre-votes against that leader were rejected
-	require.Equal(t, Ticks(110+2*roundTrip), split(), "after the next leader")
+	require.Equal(t, Ticks(100+2*roundTrip), split(), "after the next leader")
 }
 
 func TestLeaderDeniesLeading(t *testing.T) {
