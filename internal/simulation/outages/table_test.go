@@ -124,6 +124,7 @@ func TestUnfitLeadersDoNotWinInTurn(t *testing.T) {
 		117:  "LC,LD,AL,AD,BL,BD,CD,DL,DC",
 		290:  "LD,BL,BD,CL,CD,DL,DA",
 		1072: "LB,LD,AL,AD,CL,CD,DL",
+		1285: "LB,LD,AL,AC,BC,CL,CB,DL,DC",
 	} {
 		var one table
 		one.add("embedded/5/near/"+links, atLeader(parseGraph(links).fault(simhost.Drop)), mustRecover)
