@@ -30,15 +30,17 @@ package core
 // A failed attempt is repeated soon, and a slow one is not interrupted:
 //
 //  16. A voter without a leader that rejects a shorter log stands in its turn (standInstead).
-//  17. A voter that is rejected stands again early, at most twice. A pre-vote against a leader that has only timed out
-//     is repeated only if a rival has asked during it (rejected).
+//  17. A voter that is rejected stands again early: at most twice against a lost leader, and twice more once it has been a
+//     candidate (retryEarly). Unless a rival has asked, it does not repeat a pre-vote that it can still win, or one against a
+//     leader that has only timed out (rejected).
 //  18. Storing a vote extends the election timer by three times the duration of that store (voteStored).
 //
 // A leader that no majority can connect to makes way:
 //
 //  19. It resigns one fetch timeout after a majority has learned of its election (expectFirstFetches).
 //  20. It resigns after about 0.3 s if nobody fetches, and the others can elect a leader without it (expectFirstFetches).
-//  21. It stands half a second later than the others, until it has seen a leader with a majority (handicap).
+//  21. It stands half a second later than the others, until it has seen a leader with a majority (handicap). So does a leader
+//     that is deposed after half a fetch timeout without a majority (noteDeposal).
 //
 // A leader that was suspected wrongly can be lost again soon:
 //
@@ -47,6 +49,7 @@ package core
 // A needless election costs more on slow disks:
 //
 //  23. For its turn, a voter replaces the 10 ms by four of its own flushes if those take longer, up to 100 ms (turn).
+//     In rule 16, a voter whose own pre-vote the rival has rejected keeps the 10 ms.
 //
 // For example, with default timeouts, leader 3 is killed when only voter 2 has its last record:
 //
@@ -257,14 +260,17 @@ func (r *Replica) turnLeavesTimeForRival() bool {
 func (r *Replica) rejected(by *peer) {
 	leaderIsBack := by.id == r.leader && r.suspicion.sign == refusedConnection
 	leaderIsOnlySilent := r.leader != NoReplica && r.suspicion.sign == noSign
+	// If a rival has asked already, its request may have overtaken this answer, and it would not ask again.
+	mayWait := r.role == Prospective && !r.nominee.hasRival
 	roundTrip := r.now - by.sent
 	switch {
 	case r.role == Prospective && leaderIsBack:
 		r.abandonPreVote() // the leader may need this voter's fetches to commit
-	case leaderIsOnlySilent && !r.nominee.hasRival:
+	case mayWait && leaderIsOnlySilent:
 		// The voter either stands after its own timeout, or still reaches the leader. A leader without a majority then
 		// resigns, and prefers that voter, which is more likely to be reachable than this replica.
-		// But if a rival has asked already, its request may have overtaken this answer, and it would not ask again.
+	case mayWait && r.mayStillWin():
+		// The missing answers may come from voters that are farther away than this one, and a new round would discard them.
 	case r.nominee.retriesEarly: // several rejections in one round count once
 	case r.role == Prospective:
 		// The voter may not have noticed the loss of the leader yet.
@@ -274,6 +280,17 @@ func (r *Replica) rejected(by *peer) {
 		// its turn: a longer wait would favour a voter that no candidate can reach.
 		r.retryEarly(2*r.rank()*roundTrip + r.handicap())
 	}
+}
+
+// mayStillWin reports whether the voters that have not rejected this round are a majority without the leader.
+func (r *Replica) mayStillWin() bool {
+	possible := 0
+	for i, vote := range r.nominee.votes {
+		if vote != rejected && r.voters[i].ID != r.leader {
+			possible++
+		}
+	}
+	return possible >= majority(len(r.voters))
 }
 
 // missedCandidate handles a pre-vote that is rejected with a later epoch. The candidate of that epoch has not asked this

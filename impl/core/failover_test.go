@@ -130,6 +130,9 @@ func TestGivingWayIsLimited(t *testing.T) {
 		require.True(t, g.grantsPreVote(1, 2))
 		require.Equal(t, delay, g.untilStanding())
 	}
+	g.tick(g.now + g.r.cfg.ElectionTimeout)
+	require.True(t, g.grantsPreVote(1, 2))
+	require.Equal(t, Ticks(120), g.untilStanding(), "an election timeout after the last time")
 }
 
 func TestVoterThatACandidateHasMissedStandsAgainTwice(t *testing.T) {
@@ -179,6 +182,27 @@ func TestSplitVoteIsRetriedEarlyTwice(t *testing.T) {
 	g.follow(9)
 	g.r.earlyRetries = maxRetries // its first pre-votes against that leader were rejected
 	require.Equal(t, Ticks(100+2*roundTrip), split(), "after the next leader")
+}
+
+func TestCandidatesOfASplitVoteRetryAtDifferentTimes(t *testing.T) {
+	const roundTrip = 40
+	for name, c := range map[string]struct {
+		id         ReplicaID
+		lostQuorum bool
+		delay      Ticks
+	}{
+		"first voter":                      {id: 1, delay: 100 + 2*roundTrip},
+		"third voter":                      {id: 3, delay: 100 + 6*roundTrip},
+		"former leader without a majority": {id: 1, lostQuorum: true, delay: 600 + 2*roundTrip},
+	} {
+		g, other := caughtUp(t, withID(c.id)), 4-c.id
+		g.untilStanding()
+		g.reply(other, Message{Leader: NoReplica, Granted: true})
+		g.r.lostQuorum = c.lostQuorum
+		g.tick(g.now + roundTrip)
+		g.reply(other, Message{Leader: NoReplica})
+		require.Equal(t, c.delay, g.untilStanding(), name)
+	}
 }
 
 func TestLeaderDeniesLeading(t *testing.T) {
@@ -320,6 +344,26 @@ func TestNoEarlyRetryAfterATimeoutWithoutARival(t *testing.T) {
 	g.reply(2, Message{Leader: 2})
 	g.reply(3, Message{Leader: 2})
 	require.Equal(t, g.r.cfg.FetchTimeout, g.untilStanding())
+}
+
+func TestPreVoteThatCanStillBeWonIsNotRepeated(t *testing.T) {
+	rejectedOnce := func() *rig {
+		g := caughtUp(t, func(c *Config) { c.Voters = voters(1, 2, 3, 4, 5) }).refuse(2)
+		g.untilStanding()
+		g.refuse(2).reply(3, Message{Leader: 2})
+		return g
+	}
+	const roundTrip = 300
+	g := rejectedOnce()
+	g.tick(g.now + roundTrip)
+	g.reply(4, Message{Leader: 2, Granted: true})
+	g.reply(5, Message{Leader: 2, Granted: true})
+	require.Equal(t, Candidate, g.state().Role)
+
+	g = rejectedOnce()
+	g.tick(g.now + roundTrip)
+	g.reply(4, Message{Leader: 2})
+	require.Equal(t, g.now+110+roundTrip, g.r.electionDeadline, "after the second rejection, it cannot win")
 }
 
 func TestTurnGrowsOnASlowDisk(t *testing.T) {

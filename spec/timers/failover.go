@@ -3,8 +3,9 @@ package timers
 import "github.com/quorate/quorate/spec/kraft"
 
 // With [Model].FastFailover, timers fire early or late by five of the rules that impl/core/failover.go lists: 2 (a refused
-// connection), 10 (turns, here of equal length), 11 and 13 (giving way), and 15 (its limit). The models omit the others. A turn
-// is no longer than a message takes, so rule 14 would never apply.
+// connection), 10 (turns, but all at the same time), 11 and 13 (giving way), and 15 (its limit). After a resignation, the
+// followers of every model stand in the order of their ids, as with rule 3. The models omit the other rules. A turn is no longer
+// than a message takes, so rule 14 would never apply.
 
 const (
 	// turnTicks is the wait before a follower stands, and patienceTicks the time for which it gives way to a rival.

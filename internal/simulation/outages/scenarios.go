@@ -115,6 +115,10 @@ func (t *table) addElections() {
 	t.add("embedded/5/distant/split-vote", atLeader(favourite(apartFrom(1)), withoutPower))
 	t.add("kraftd/5/near/two-slow-disks-leader-killed", atLeader(followersFrom(2, flushesTake(200*ms)), after(second), killed))
 	t.add("kraftd/5/near/three-slow-disks-leader-killed", atLeader(followersFrom(1, flushesTake(150*ms)), after(second), killed))
+	// The nearest follower notices the loss late, and rejects the first pre-vote long before the distant ones grant it.
+	slowDisk := func(r *run, _ *member) { flushesTake(200*ms)(r, r.followers[1]) }
+	t.add("embedded/5/near/slow-disk-and-two-distant-leader-killed",
+		atLeader(slowDisk, followersFrom(2, farAway(300*ms)), after(second), killed))
 	t.add("embedded/3/*/leader-resets", atLeader(refusesFor(0)), limit(Elections, 0))
 	t.add("embedded/3/near/leader-refuses-5ms", atLeader(refusesFor(5*time.Millisecond)), limit(Elections, 0))
 	t.add("embedded/3/near/leader-refuses-30ms-on-slow-disks",
