@@ -43,7 +43,8 @@ func TestSimCheckFails(t *testing.T) {
 		t.Skip("slow with the race detector")
 	}
 	dir := t.TempDir()
-	code, stdout, stderr := tracegen("-sim", "-check", "-seeds", "36-100", "-lose-disks", "-quiet", "-out", dir)
+	// Only a long run can be halved. The first seed has no Pre-Vote, so the rules of a quick failover do not change its length.
+	code, stdout, stderr := tracegen("-sim", "-check", "-seeds", "39-100", "-lose-disks", "-quiet", "-out", dir)
 	require.Equal(t, exitViolated, code, stdout)
 	first := regexp.MustCompile(`tracegen: seed (\d+): (.*)`).FindStringSubmatch(stderr)
 	require.NotNil(t, first, stderr)
