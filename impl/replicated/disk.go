@@ -129,7 +129,8 @@ func (n *Node) prepareSnapshot(ctx context.Context, r node.SnapshotReader) error
 	return nil
 }
 
-// loadOnDisk implements Load for a machine on disk. It restores the machine only if that is behind the snapshot.
+// loadOnDisk implements Load for a machine on disk. It restores the machine if that is behind the snapshot, or lacks the results
+// that a replay needs (see resultsFromFile). In the second case the restored state may be older than the machine's.
 func (n *Node) loadOnDisk(r node.SnapshotReader, records func(func([]byte) error) error) error {
 	header, err := readHeader(r)
 	if err != nil {

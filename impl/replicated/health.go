@@ -45,6 +45,7 @@ func (n *Node) watch() {
 			go n.measureTrip()
 		}
 		s, due := n.node.State(), committed[i]
+		n.local.noteRefill(s) // a later query may find records that are not committed
 		highest = max(highest, int64(s.HighWatermark))
 		committed[i] = highest
 		if s.Applied >= due {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"sync/atomic"
 
 	"github.com/quorate/quorate/impl/core"
@@ -16,7 +17,8 @@ import (
 //     committed at its start, and none whose result it has returned since.
 //   - Neither offset exceeds what the node's own log has committed, so a query waits for no other node. A write whose commit
 //     has not arrived therefore does not return its result.
-//   - The exception is a log that has lost records. Their end is unknown, so queries fail until a leader has sent them again.
+//   - The exception is a log that has lost records. Their end is unknown, so queries fail until a leader has sent them again,
+//     and has reported them as committed. A new leader may be unable to do that until it has their acknowledgement.
 //
 // For example, a follower's machine is stalled at offset 90 when the leader returns the result of offset 99. Once the follower's
 // log has committed that, Apply sets acknowledged to 100 and returns. QueryStale waits until the machine has reached 100, and
@@ -28,8 +30,19 @@ type localReads struct {
 	// acknowledged is 0 unless a write has returned before the machine had applied it. Only a query that has waited for
 	// its current value clears it.
 	acknowledged atomic.Int64
-	// lostRecords is set from a first start with a floor, until a query has seen the log refilled and raised acknowledged.
-	lostRecords atomic.Bool
+	// lostBelow is an offset beyond the commits that a first start with a floor may have lost. It is unknownEnd until the log
+	// is refilled, and 0 once a query has raised acknowledged to it.
+	lostBelow atomic.Int64
+}
+
+const unknownEnd = math.MaxInt64
+
+// noteRefill lowers lostBelow. A log that has reached its floor holds every former commit, so each of its ends is beyond them.
+func (l *localReads) noteRefill(s node.State) {
+	isRefilled := s.Floor == core.Position{}
+	if old, end := l.lostBelow.Load(), int64(s.LogEnd); isRefilled && end < old {
+		l.lostBelow.CompareAndSwap(old, end) // if that fails, another call has lowered it
+	}
 }
 
 // QueryStale answers a query from this node's machine, even without a leader. The answer may be arbitrarily stale,
@@ -46,12 +59,12 @@ func (n *Node) QueryStale(query []byte) ([]byte, error) {
 		return nil, ErrStopped
 	}
 	defer n.callers.end()
-	if n.local.lostRecords.Load() {
-		// The node's former commits are among the records that a leader sends it up to its floor.
-		if s := n.node.State(); s.Floor != (core.Position{}) || s.HighWatermark < 0 || !n.acknowledge(int64(s.HighWatermark)) {
-			return nil, n.withTrouble(fmt.Errorf("%w: the node has not fetched its lost records again", ErrBusy))
+	if n.local.lostBelow.Load() > 0 {
+		n.local.noteRefill(n.node.State())
+		if !n.acknowledge(n.local.lostBelow.Load()) {
+			return nil, n.withTrouble(fmt.Errorf("%w: the node has not fetched its lost records again, or their commit", ErrBusy))
 		}
-		n.local.lostRecords.Store(false)
+		n.local.lostBelow.Store(0)
 	}
 	acknowledged := n.local.acknowledged.Load()
 	if n.local.replayed.Load() && acknowledged == 0 {

@@ -140,7 +140,9 @@ func (p *program) Started(started *node.Node) {
 	if s := started.State(); n.isOnlyVoter(s) {
 		n.local.replayTo = max(n.local.replayTo, int64(s.LogEnd)) // the only voter commits its whole log at once
 	}
-	n.local.lostRecords.Store(started.State().Floor != core.Position{})
+	if started.State().Floor != (core.Position{}) {
+		n.local.lostBelow.Store(unknownEnd)
+	}
 	if p.tracker != nil {
 		p.tracker.Watch(n.node.Network)
 	}
