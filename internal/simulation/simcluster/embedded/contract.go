@@ -53,7 +53,7 @@ type keptCommand struct {
 // breaks reports a broken promise. What a killed process does to its machine has no effect.
 func (m *machine) breaks(format string, args ...any) {
 	if !m.process.Dead() {
-		m.e.c.Failf(BrokenPromise, "node %d "+format, append([]any{m.id}, args...)...)
+		m.e.c.Failf(BrokenPromise, "node %d "+format, append([]any{m.node.ID}, args...)...)
 	}
 }
 
@@ -94,7 +94,7 @@ func (m *machine) enter(method string) (leave func()) {
 // overlaps ends the run, since the machine's state may now be anything.
 func (m *machine) overlaps(method, running string) {
 	if !m.process.Dead() {
-		m.e.c.Failf(BrokenPromise, "node %d calls %s while %s runs", m.id, method, running)
+		m.e.c.Failf(BrokenPromise, "node %d calls %s while %s runs", m.node.ID, method, running)
 	}
 }
 

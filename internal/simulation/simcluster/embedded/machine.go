@@ -47,7 +47,7 @@ var (
 type machine struct {
 	contract
 	e        *Program
-	id       int // of its node
+	node     *simcluster.Node
 	computer *simhost.Computer
 	process  *simhost.Process
 	db       *database
@@ -66,7 +66,7 @@ type machine struct {
 }
 
 func (e *Program) newMachine(n *simcluster.Node, p *simhost.Process, db *database) *machine {
-	return &machine{e: e, id: n.ID, computer: n.Computer, process: p, db: db, detached: e.SeveralClusters}
+	return &machine{e: e, node: n, computer: n.Computer, process: p, db: db, detached: e.SeveralClusters}
 }
 
 // forNode returns m with the methods that the workload's machine has.
@@ -228,7 +228,7 @@ func (m *machine) checkFirstExecution(id int64) {
 		return
 	}
 	if position := m.e.ledger.operations[id].position; 0 < position && position <= m.db.position {
-		m.e.c.Failf("repeated", afterFailedOpen+"node %d executes command %d again", m.id, id)
+		m.e.c.Failf("repeated", afterFailedOpen+"node %d executes command %d again", m.node.ID, id)
 	}
 }
 
@@ -330,7 +330,11 @@ func (m *machine) Restore(r io.Reader) error {
 	}
 	restore := restoring(position, bytes.Clone(state))
 	m.locked(func() error { // a dead process restores nothing
-		if m.db.disk != nil && position < m.db.position && !m.e.ledger.recovering && !m.detached {
+		goesBack := m.db.disk != nil && position < m.db.position && !m.e.ledger.recovering && !m.detached
+		switch {
+		case goesBack && m.e.c.IsVictim(m.node): // damage can destroy the sessions that belong to its state
+			m.e.c.Excuse("damaged-node-takes-older-state")
+		case goesBack:
 			m.breaks("takes a DiskMachine back from command %d to %d, instead of resuming", m.db.position, position)
 		}
 		m.db.restoring = true
