@@ -15,12 +15,12 @@ import (
 // that has no running majority.
 //
 // It calls no rule of the protocol, since a wrong rule could then excuse its own failures. A wrong rule can also
-// leave logs with which nobody can win. So CanWin is true if all replicas run and none has lost anything: with the right
+// leave logs with which nobody can win. So CanWin is true if all voters run and none has lost anything: with the right
 // rules, the theorem SomeoneCanWin then gives a winner.
 func CanWin(sys *kraft.System, replicas []*kraft.Replica, stopped kraft.Set) bool {
 	e := electorate{model: sys.Model(), quorum: sys.Ctx.Quorum(), replicas: replicas, stopped: stopped}
 	switch {
-	case stopped == 0 && !slices.ContainsFunc(replicas, hasLostData):
+	case stopped == 0 && !slices.ContainsFunc(replicas, hasLostData) && !slices.ContainsFunc(replicas, e.namesNewDirectory):
 		return true
 	case !e.model.Excuses(kraft.ExemptMinority):
 		return true
@@ -40,6 +40,10 @@ type electorate struct {
 	replicas []*kraft.Replica
 	stopped  kraft.Set
 }
+
+// namesNewDirectory reports whether the log of r has added a voter by its new directory. Until that replica loses its disk,
+// such a voter does not exist, and so does not run.
+func (e *electorate) namesNewDirectory(r *kraft.Replica) bool { return e.quorum.Rejoined(&r.Log) != 0 }
 
 func (e *electorate) canWin(c *kraft.Replica) bool {
 	if e.stopped.Has(c.ID) || !e.mayStand(c) {

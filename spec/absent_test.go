@@ -1,0 +1,27 @@
+package spec
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/checker"
+	"github.com/quorate/quorate/spec/kraft"
+	"github.com/quorate/quorate/spec/kraft/live"
+)
+
+// A leader may add B by a new directory while B still has its first one. That voter does not run, so no progress is required.
+func TestVoterWithADirectoryThatNobodyHas(t *testing.T) {
+	run := func(unexcused kraft.Exemption) *checker.Result {
+		m := &kraft.Model{
+			Name: "absent-directory", Voters: 2, Epochs: 1, Adds: 1, Removes: 1, Disks: 1, Rejoins: true, Changing: kraft.JustB,
+			Formed: true, InFlight: 1, Unexcused: unexcused,
+			Immediate: kraft.Kinds(kraft.Vote, kraft.BeginQuorumEpoch, kraft.EndQuorumEpoch, kraft.Fetch),
+		}
+		r, err := Subject(live.WithSettling(kraft.NewSystem(m, kraft.Variant{}))).Run(checker.Options{Properties: []string{"Settles"}})
+		require.NoError(t, err)
+		return r
+	}
+	require.Empty(t, run("").Violations)
+	require.NotEmpty(t, run(kraft.ExemptLostDisk).Violations)
+}
