@@ -40,3 +40,31 @@ func TestUnreceivedForgotten(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, Accepted, res.Verdict, "%v", res.Rejection)
 }
+
+// A late copy of a request is explained although both nodes have restarted twice, wherever the prunings fall.
+func TestLateCopyAfterRestarts(t *testing.T) {
+	sender, receiver := event.Node{ID: three.Voters[0]}, event.Node{ID: three.Voters[1]}
+	exchange := func(inc int32) (request, response event.Message) {
+		request = event.Message{Conn: event.Conn{From: sender.ID, To: receiver.ID, Inc: inc, N: 1}, Correlation: 1, Kind: event.Fetch}
+		response = request
+		response.Response, response.Leader, response.Error, response.HighWatermark = true, -1, step.ErrorCodes[2-1], -1
+		return request, response
+	}
+	var sent, handled []event.Event
+	for inc := int32(1); inc <= 3; inc++ {
+		request, response := exchange(inc)
+		sent = append(sent,
+			event.Event{Node: sender, Inc: inc, Seq: 1, Action: "Restart"},
+			event.Event{Node: sender, Inc: inc, Seq: 2, Action: "SendFetch", Send: []event.Message{request}})
+		handled = append(handled,
+			event.Event{Node: receiver, Inc: inc, Seq: 1, Action: "Restart"},
+			event.Event{Node: receiver, Inc: inc, Seq: 2, Action: "HandleFetchRequest", Recv: &request, Send: []event.Message{response}})
+	}
+	late, response := exchange(1)
+	handled = append(handled, event.Event{Node: receiver, Inc: 3, Seq: 3, Action: "HandleFetchRequest", Recv: &late, Send: []event.Message{response}})
+	for every := int64(3); every <= 13; every++ {
+		res, err := Validate(write([][]event.Event{sent, handled}), Options{Run: three, pruneEvery: every})
+		require.NoError(t, err)
+		require.Equal(t, Accepted, res.Verdict, "pruning every %d events: %v", every, res.Rejection)
+	}
+}

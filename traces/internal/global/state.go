@@ -107,7 +107,7 @@ const (
 )
 
 // Prune drops data that no later event can need: digests within the prefix that all replicas keep permanently, and
-// messages whose connection is closed at both ends.
+// old messages that were handled, or whose connection is closed at both ends.
 func (ws *Engine) Prune(w *State) {
 	committed, flushed := kraft.Unknown, w.Replicas[0].FlushedEnd()
 	for i := range ws.Members.IDs {
@@ -127,7 +127,10 @@ func (ws *Engine) Prune(w *State) {
 			delete(w.Bag, id)
 			continue
 		}
-		if l.Handled && generation > l.Gen+keepGenerations {
+		if generation <= l.Gen+keepGenerations { // a late copy can outlast any number of quick restarts
+			continue
+		}
+		if l.Handled {
 			delete(w.Bag, id)
 			continue
 		}
