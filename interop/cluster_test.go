@@ -39,6 +39,7 @@ type member struct {
 	settings map[string]string
 	voters   string
 	starts   int
+	listened int // the result of incident.listened before the latest start
 	process  *launch.Process
 	java     bool   // whether the current or last process is Kafka
 	damaged  bool   // the test damages its files, so it may raise alerts

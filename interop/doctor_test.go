@@ -227,6 +227,7 @@ func (r *incident) launch(m *member, wrapper ...string) {
 		})
 	}
 	args = append(wrapper, args...)
+	m.listened = r.listened(m)
 	p, err := launch.StartLogged(exec.Command(args[0], args[1:]...), filepath.Join(r.dir, "console", r.name(m)+".out"))
 	require.NoError(r, err)
 	r.Cleanup(p.Kill)
@@ -244,6 +245,14 @@ func (r *incident) logged(m *member, text string) int {
 	return strings.Count(string(b), text)
 }
 
+// listened counts the lines with which a member has reported a listener. A start can add several.
+func (r *incident) listened(m *member) int {
+	if m.java {
+		return r.logged(m, "Awaiting socket connections on")
+	}
+	return r.logged(m, " serves ")
+}
+
 // run starts the members at short intervals, and waits until each one serves or has exited.
 func (r *incident) run(members ...*member) {
 	for _, m := range members {
@@ -255,8 +264,7 @@ func (r *incident) run(members ...*member) {
 
 func (r *incident) await(members ...*member) {
 	for _, m := range members {
-		serves := map[bool]string{true: "Awaiting socket connections on", false: " serves "}[m.java]
-		eventually(r.T, r.name(m)+" serves or ends", func() bool { return !m.process.Running() || r.logged(m, serves) >= m.starts })
+		eventually(r.T, r.name(m)+" serves or ends", func() bool { return !m.process.Running() || r.listened(m) > m.listened })
 	}
 }
 

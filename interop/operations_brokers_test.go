@@ -128,7 +128,6 @@ func (o *operated) setUnawaited(m *member, key, value string) (undo func()) {
 	time.Sleep(10 * time.Second)
 	return func() {
 		m.process.Kill()
-		m.starts--
 		o.restart(key, "", m)
 	}
 }
