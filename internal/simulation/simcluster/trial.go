@@ -232,7 +232,7 @@ func (c *Cluster) Recovers(n *Node) bool {
 }
 
 // IsVictim reports whether the trial has damaged a node.
-func (c *Cluster) IsVictim(n *Node) bool { return c.trial.victims[n] != nil }
+func (c *Cluster) IsVictim(n *Node) bool { return c.trial != nil && c.trial.victims[n] != nil }
 
 // HadInLog reports whether a node's segments had some bytes before the trial's damage.
 func (c *Cluster) HadInLog(n *Node, record []byte) bool {
