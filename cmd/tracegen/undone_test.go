@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -17,6 +18,21 @@ import (
 )
 
 var undoneSeeds = flag.Int("undone", 300, "the most `seeds` that TestUndoneFixes tries for each fix")
+
+// chosenSeedRuns is the number of runs that a fault's FirstSeed gets. Outside the exact build, a seed fixes the faults but not
+// the order of goroutines, and some orders hide the fault.
+const chosenSeedRuns = 8
+
+// seedsFor returns the seed of each run of the search for a fault.
+func seedsFor(f planted.Fault) (seeds []int) {
+	if f.FirstSeed > 0 {
+		seeds = slices.Repeat([]int{f.FirstSeed}, chosenSeedRuns)
+	}
+	for seed := f.FirstSeed + 1; len(seeds) < *undoneSeeds; seed++ {
+		seeds = append(seeds, seed)
+	}
+	return seeds
+}
 
 // TestUndoneFixes undoes each fix in turn, and simulates the programs until a run fails.
 func TestUndoneFixes(t *testing.T) {
@@ -31,8 +47,7 @@ func TestUndoneFixes(t *testing.T) {
 				t.Skip("missed: " + f.Missed)
 			}
 			program, out := planted.Build(t, "cmd/tracegen", f.Sources(t)), t.TempDir()
-			first := max(1, f.FirstSeed)
-			for seed := first; seed < first+*undoneSeeds; seed++ {
+			for _, seed := range seedsFor(f) {
 				run := exec.Command(program, "sim", "-programs", f.Programs, "-check", "-exact=false", "-seeds", fmt.Sprint(seed), "-out", out)
 				output, err := run.CombinedOutput()
 				if err == nil {
