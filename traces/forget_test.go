@@ -47,7 +47,8 @@ func TestLateCopyAfterRestarts(t *testing.T) {
 	exchange := func(inc int32) (request, response event.Message) {
 		request = event.Message{Conn: event.Conn{From: sender.ID, To: receiver.ID, Inc: inc, N: 1}, Correlation: 1, Kind: event.Fetch}
 		response = request
-		response.Response, response.Leader, response.Error, response.HighWatermark = true, -1, step.ErrorCodes[2-1], -1
+		response.Response, response.Error = true, step.ErrorCodes[2-1]
+		response.Leader, response.HighWatermark = -1, -1
 		return request, response
 	}
 	var sent, handled []event.Event
@@ -61,7 +62,10 @@ func TestLateCopyAfterRestarts(t *testing.T) {
 			event.Event{Node: receiver, Inc: inc, Seq: 2, Action: "HandleFetchRequest", Recv: &request, Send: []event.Message{response}})
 	}
 	late, response := exchange(1)
-	handled = append(handled, event.Event{Node: receiver, Inc: 3, Seq: 3, Action: "HandleFetchRequest", Recv: &late, Send: []event.Message{response}})
+	handled = append(handled, event.Event{
+		Node: receiver, Inc: 3, Seq: 3, Action: "HandleFetchRequest",
+		Recv: &late, Send: []event.Message{response},
+	})
 	for every := int64(3); every <= 13; every++ {
 		res, err := Validate(write([][]event.Event{sent, handled}), Options{Run: three, pruneEvery: every})
 		require.NoError(t, err)
