@@ -15,6 +15,10 @@ import (
 // floorCheck is how often a node with a floor looks whether its log has reached it.
 const floorCheck = 20 * time.Millisecond
 
+// InitialFloor returns the floor with which the node started, or the zero value if it lacked no records. A leader may have
+// refilled the log, and so ended the floor in [Node.State], by the time that [Start] returns.
+func (n *Node) InitialFloor() core.Position { return n.initialFloor }
+
 func (n *Node) hasFloor() bool { return n.loop.State().Floor != core.Position{} }
 
 // isRefilled reports whether the node can do without what a repair has cut off. One that has taken a new directory id has no

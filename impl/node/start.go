@@ -54,6 +54,7 @@ func Start(cfg Config) (*Node, error) {
 	n.server = server.New(serving, n.group, n.loop)
 	n.warnAboutLog()
 	n.loop.Init()
+	n.initialFloor = n.loop.State().Floor
 	if n.hasFloor() {
 		n.reportFloor()
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"math"
 	"sync/atomic"
 
 	"github.com/quorate/quorate/impl/core"
@@ -17,7 +16,7 @@ import (
 //     committed at its start, and none whose result it has returned since.
 //   - Neither offset exceeds what the node's own log has committed, so a query waits for no other node. A write whose commit
 //     has not arrived therefore does not return its result.
-//   - The exception is a log that has lost records. Their end is unknown, so queries fail until a leader has sent them again,
+//   - The exception is a log that has lost records. Queries then fail until a leader has sent them again,
 //     and has reported them as committed. A new leader may be unable to do that until it has their acknowledgement.
 //
 // For example, a follower's machine is stalled at offset 90 when the leader returns the result of offset 99. Once the follower's
@@ -30,27 +29,31 @@ type localReads struct {
 	// acknowledged is 0 unless a write has returned before the machine had applied it. Only a query that has waited for
 	// its current value clears it.
 	acknowledged atomic.Int64
-	// lostBelow is an offset beyond the commits that a first start with a floor may have lost. It is unknownEnd until the log
-	// is refilled, and 0 once a query has raised acknowledged to it.
+	// lostBelow is an offset beyond the commits that a first start with a floor may have lost. It begins as the floor's offset,
+	// and is 0 once a query has raised acknowledged to it.
 	lostBelow atomic.Int64
 }
 
-const unknownEnd = math.MaxInt64
-
-// noteRefill lowers lostBelow. A log that has reached its floor holds every former commit, so each of its ends is beyond them.
+// noteRefill lowers lostBelow. Every former commit is below the floor, and then in the log that has reached the floor. The
+// sooner this is called, the fewer records does that end include which the node never had, and which may never be committed.
 func (l *localReads) noteRefill(s node.State) {
-	isRefilled := s.Floor == core.Position{}
-	if old, end := l.lostBelow.Load(), int64(s.LogEnd); isRefilled && end < old {
+	end := int64(s.Floor.End)
+	if isRefilled := s.Floor == (core.Position{}); isRefilled {
+		end = int64(s.LogEnd)
+	}
+	if old := l.lostBelow.Load(); end < old {
 		l.lostBelow.CompareAndSwap(old, end) // if that fails, another call has lowered it
 	}
 }
 
 // QueryStale answers a query from this node's machine, even without a leader. The answer may be arbitrarily stale,
-// but includes every command whose result this node has returned. After a restart it includes the commands that the node knew to be committed, which after a crash may lack
-// those of the last second.
+// but includes every command whose result this node has returned. After a restart it includes the commands that the node
+// had stored as committed. After a crash, that may lack those of the last second.
 //
 // It waits for no other node, but up to a fetch timeout for a machine that is busy or replays the log. Then it
-// fails with ErrBusy, as it does while a restarted node fetches the records that damage has cost it.
+// fails with ErrBusy. If damage has cost a restarted node records, it also fails until the node has fetched them, and
+// has learned that they are committed. If the node restarts between those two steps, or crashes within a second after
+// them, its answers may lack those records until a leader reports them as committed.
 //
 // It fails with ErrStopped while [Node.Close] waits for queries, but calls the machine again afterwards. So
 // stop calling it before you close the machine's storage.

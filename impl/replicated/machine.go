@@ -12,6 +12,9 @@ type machine struct{ n *Node }
 
 func (m machine) Apply(b node.Batch) error {
 	<-m.n.started
+	if mayLackRecords := m.n.local.lostBelow.Load() > m.n.appliedTo; mayLackRecords {
+		m.n.local.noteRefill(m.n.node.State())
+	}
 	m.n.rollback.before(b, m.n.machine)
 	return m.metered(func() error { return m.each(b, m.n.machine.Apply) })
 }

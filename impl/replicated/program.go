@@ -140,9 +140,7 @@ func (p *program) Started(started *node.Node) {
 	if s := started.State(); n.isOnlyVoter(s) {
 		n.local.replayTo = max(n.local.replayTo, int64(s.LogEnd)) // the only voter commits its whole log at once
 	}
-	if started.State().Floor != (core.Position{}) {
-		n.local.lostBelow.Store(unknownEnd)
-	}
+	n.local.lostBelow.Store(int64(started.InitialFloor().End))
 	if p.tracker != nil {
 		p.tracker.Watch(n.node.Network)
 	}
