@@ -36,7 +36,7 @@
 //     it with new ones.
 //   - survivor-ahead-of-its-log: Open refused a survivor's DiskMachine, and the operator restored another node.
 //   - survivor-without-records: the same, for an observer that had fetched nothing yet.
-//   - damaged-node-takes-older-state: a node with damaged files restored its DiskMachine from a leader that had applied less.
+//   - damaged-node-takes-older-state: a node whose repair lost its checkpoint restored its DiskMachine from a leader that had applied less.
 //
 // # A lasting fault
 //

@@ -3,9 +3,11 @@ package simcluster
 import (
 	"bytes"
 	"fmt"
+	"path"
 	"slices"
 	"time"
 
+	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/recovery"
@@ -233,6 +235,11 @@ func (c *Cluster) Recovers(n *Node) bool {
 
 // IsVictim reports whether the trial has damaged a node.
 func (c *Cluster) IsVictim(n *Node) bool { return c.trial != nil && c.trial.victims[n] != nil }
+
+// HasFile reports whether a node's directory has a file.
+func (n *Node) HasFile(name string) bool {
+	return fs.Exists(n.Computer.Disk(), path.Join(DataDir, name))
+}
 
 // HadInLog reports whether a node's segments had some bytes before the trial's damage.
 func (c *Cluster) HadInLog(n *Node, record []byte) bool {
