@@ -17,7 +17,7 @@ import (
 	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
-var undoneSeeds = flag.Int("undone", 300, "the most `seeds` that TestUndoneFixes tries for each fix")
+var undoneSeeds = flag.Int("undone", 300, "the most `runs` that TestUndoneFixes makes for each fix")
 
 // chosenSeedRuns is the number of runs that a fault's FirstSeed gets. Outside the exact build, a seed fixes the faults but not
 // the order of goroutines, and some orders hide the fault.
@@ -26,7 +26,7 @@ const chosenSeedRuns = 8
 // seedsFor returns the seed of each run of the search for a fault.
 func seedsFor(f planted.Fault) (seeds []int) {
 	if f.FirstSeed > 0 {
-		seeds = slices.Repeat([]int{f.FirstSeed}, chosenSeedRuns)
+		seeds = slices.Repeat([]int{f.FirstSeed}, min(chosenSeedRuns, *undoneSeeds))
 	}
 	for seed := f.FirstSeed + 1; len(seeds) < *undoneSeeds; seed++ {
 		seeds = append(seeds, seed)

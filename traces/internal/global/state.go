@@ -137,7 +137,7 @@ func (ws *Engine) Prune(w *State) {
 		opener, receiver := ws.Members.Index(id.Conn.From), ws.Members.Index(id.Receiver())
 		if ws.Queue.Nodes[opener].Inc > id.Conn.Inc+1 && ws.Queue.Nodes[receiver].Inc > l.Inc+1 {
 			delete(w.Bag, id)
-			if !l.Handled && !l.Parked {
+			if !l.Parked {
 				ws.Queue.Stats.Lost++
 			}
 		}
