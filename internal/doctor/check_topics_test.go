@@ -2,13 +2,30 @@ package doctor
 
 import "testing"
 
-// A broker asks for an internal topic with the replication factor that it started with. So its restart ends the fault,
-// unless the refusals continue.
-func TestRestartCuresInternalTopic(t *testing.T) {
-	lines := map[string]string{
-		"refusal": "WARN Auto topic creation failed for __consumer_offsets with error 'INVALID_REPLICATION_FACTOR'",
-		"request": "INFO Sent auto-creation request for Set(__consumer_offsets) to the active controller.",
+var missingTopicLines = map[string]string{
+	"refusal": "WARN Auto topic creation failed for __consumer_offsets with error 'INVALID_REPLICATION_FACTOR'",
+	"request": "INFO Sent auto-creation request for Set(__consumer_offsets) to the active controller.",
+}
+
+// newLongScene returns a scene that is too long for an excerpt, in which a single refusal would be a finding.
+func newLongScene() scene {
+	s := newScene("1, 2, 3")
+	for range maxExcerpt {
+		s.at(20, 5, "INFO [BrokerServer id=#] Another line")
 	}
+	return s
+}
+
+// restartBroker stops a broker in the three seconds before it starts again.
+func (s scene) restartBroker(second, broker int) {
+	s.at(second-3, broker, "INFO [BrokerServer id=#] Transition from STARTED to SHUTTING_DOWN")
+	s.at(second-2, broker, "INFO [BrokerServer id=#] shut down completed")
+	s.startBroker(second, broker, "1, 2, 3", "advertised.listeners = PLAINTEXT://b#:9092")
+}
+
+// A broker requests an internal topic with the replication factor that it started with. So its restart ends the fault,
+// unless the refusals continue.
+func TestRestartEndsRefusalOfInternalTopic(t *testing.T) {
 	cases := []struct {
 		name      string
 		restarted int // the broker that restarts at second 60
@@ -20,20 +37,71 @@ func TestRestartCuresInternalTopic(t *testing.T) {
 		{"one line during the start", 4, 60, "healthy"},
 		{"the lines continue", 4, 90, "internal-topic []"},
 	}
-	for kind, line := range lines {
+	for kind, line := range missingTopicLines {
 		for _, c := range cases {
 			t.Run(kind+"/"+c.name, func(t *testing.T) {
-				s := newScene("1, 2, 3")
-				for range maxExcerpt { // in an excerpt, a single refusal is a finding
-					s.at(20, 5, "INFO [BrokerServer id=#] Another line")
-				}
+				s := newLongScene()
 				s.repeat(40, 56, 4, line)
-				s.at(57, c.restarted, "INFO [BrokerServer id=#] Transition from STARTED to SHUTTING_DOWN")
-				s.at(58, c.restarted, "INFO [BrokerServer id=#] shut down completed")
-				s.startBroker(60, c.restarted, "1, 2, 3", "advertised.listeners = PLAINTEXT://b#:9092")
+				s.restartBroker(60, c.restarted)
 				s.repeat(60, c.lastAfter, 4, line)
 				expect(t, s.examine(t), c.want, "")
 			})
+		}
+	}
+}
+
+// A restart ends only the refusals of that broker. The lines of all others count together, in whichever file they are.
+func TestSeveralBrokersRequestInternalTopic(t *testing.T) {
+	const reported = "internal-topic []"
+	cases := []struct {
+		name  string
+		write func(s scene, line string, a, b int)
+		want  string
+	}{
+		{"both continue", func(s scene, line string, a, b int) {
+			s.repeat(30, 90, a, line)
+			s.restartBroker(40, b)
+			s.repeat(41, 91, b, line)
+		}, reported},
+		{"the restarted one logs the last line", func(s scene, line string, a, b int) {
+			s.repeat(30, 90, a, line)
+			s.restartBroker(60, b)
+			s.repeat(91, 91, b, line)
+		}, reported},
+		{"only the one with the last line restarts", func(s scene, line string, a, b int) {
+			s.repeat(30, 55, a, line)
+			s.repeat(56, 56, b, line)
+			s.restartBroker(60, b)
+		}, reported},
+		{"both restart", func(s scene, line string, a, b int) {
+			s.repeat(30, 55, a, line)
+			s.repeat(30, 55, b, line)
+			s.restartBroker(60, a)
+			s.restartBroker(70, b)
+		}, "healthy"},
+		{"each logs two lines", func(s scene, line string, a, b int) {
+			s.repeat(30, 32, a, line)
+			s.repeat(60, 62, b, line)
+		}, reported},
+		{"two lines each, minutes apart", func(s scene, line string, a, b int) {
+			s.repeat(30, 32, a, line)
+			s.repeat(160, 162, b, line)
+		}, "healthy"},
+		{"the topic is created", func(s scene, line string, a, b int) {
+			s.repeat(30, 90, a, line)
+			s.repeat(30, 90, b, line)
+			s.at(91, 1, "INFO [QuorumController id=#] Replayed TopicRecord for topic __consumer_offsets with topic ID x.")
+		}, "healthy"},
+	}
+	for kind, line := range missingTopicLines {
+		for order, brokers := range map[string][2]int{"4 and 5": {4, 5}, "5 and 4": {5, 4}} {
+			for _, c := range cases {
+				t.Run(kind+"/"+order+"/"+c.name, func(t *testing.T) {
+					s := newLongScene()
+					c.write(s, line, brokers[0], brokers[1])
+					expect(t, s.examine(t), c.want, "")
+				})
+			}
 		}
 	}
 }

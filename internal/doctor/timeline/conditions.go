@@ -76,8 +76,6 @@ type condition struct {
 	count int
 	// epoch is that of the active controller that logged the last line, or 0 if another node did.
 	epoch int32
-	// requester is the broker that logged the last line about a missing internal topic, or -1.
-	requester int32
 }
 
 // maxConditions bounds the memory for partitions.
@@ -181,7 +179,7 @@ func (t *Builder) condition(l *logline.Entry) {
 		}
 		key := conditionKey{kind: p.kind, node: l.Node}
 		if p.kind == TopicMissing || p.kind == TopicRequested || p.kind == MigrationWaits {
-			key.node = -1
+			key.node = topicRequester(p.kind, p.set, l)
 		}
 		if p.rest != nil {
 			groups := p.rest.find(l.Text[len(p.start):min(len(l.Text), 4*logline.Longest)])
@@ -224,18 +222,18 @@ func (t *Builder) setCondition(key conditionKey, set bool, l *logline.Entry) {
 	if n := t.nodes[l.Node]; n != nil && l.Context == "QuorumController" {
 		epoch = n.active
 	}
-	requester := topicRequester(key.kind, set, l)
-	continues := c != nil && l.When-c.last < pause && !t.restarted(key.node, c.last) && !t.startedBetween(requester, c.first.When, l.When)
+	ofNewRequester := c != nil && key.kind.isOfTopic() && t.startedBetween(key.node, c.first.When, l.When)
+	continues := c != nil && l.When-c.last < pause && !t.restarted(key.node, c.last) && !ofNewRequester
 	switch {
 	case c != nil && l.When < c.last:
 	case !set && key.kind >= Unnamed:
 		delete(t.conditions, key)
 	case c != nil && c.set == set && (continues || key.kind == Fenced):
 		if l.When > c.last || l.File == c.first.File { // otherwise another file has the same line
-			c.count, c.last, c.epoch, c.requester = c.count+1, l.When, epoch, requester
+			c.count, c.last, c.epoch = c.count+1, l.When, epoch
 		}
 	case c != nil || len(t.conditions) < maxConditions:
-		c = &condition{set: set, first: l.Place(), last: l.When, count: 1, epoch: epoch, requester: requester}
+		c = &condition{set: set, first: l.Place(), last: l.When, count: 1, epoch: epoch}
 		c.first.Text = l.Text
 		if key.kind == TopicMissing && strings.HasPrefix(l.Text, "CreateTopics") { // the error is at the end
 			c.first.Text = key.name + l.Text[strings.Index(l.Text, "): INVALID_")+1:]
@@ -246,22 +244,6 @@ func (t *Builder) setCondition(key conditionKey, set bool, l *logline.Entry) {
 		}
 		t.conditions[key] = c
 	}
-}
-
-// topicRequester returns the broker that logs its request for an internal topic, or the refusal. For any other line, it
-// returns -1. The request has the replication factor with which the broker started, so its restart may be the cure.
-func topicRequester(kind ConditionKind, set bool, l *logline.Entry) int32 {
-	ofController := strings.HasPrefix(l.Text, "CreateTopics")
-	if kind == TopicRequested || kind == TopicMissing && set && !ofController {
-		return l.Node
-	}
-	return -1
-}
-
-// startedBetween reports whether the last start of a node that has been read lies after from, and not after to.
-func (t *Builder) startedBetween(node int32, from, to int64) bool {
-	n := t.nodes[node]
-	return n != nil && from < n.started && n.started <= to
 }
 
 // neverCommitted reports whether a controller logged the condition after another was elected. A leader that wakes from a
@@ -278,7 +260,7 @@ func (t *Builder) conditionsAtEnd(elections []Election) (all []Condition) {
 		if key.kind == Fenced && c.set && c.neverCommitted(elections) {
 			continue
 		}
-		if t.restarted(c.requester, c.last) {
+		if key.kind.isOfTopic() && t.restarted(key.node, c.last) {
 			continue
 		}
 		n := t.nodes[key.node]
@@ -288,6 +270,7 @@ func (t *Builder) conditionsAtEnd(elections []Election) (all []Condition) {
 		}
 		all = append(all, Condition{Kind: key.kind, Node: key.node, Name: key.name, Set: c.set, Evidence: evidenceOf(&c.first, c.first.Text), Count: c.count, Last: logline.Moment(c.last)})
 	}
+	all = mergeRequesters(all)
 	slices.SortFunc(all, func(a, b Condition) int {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Node, b.Node), cmp.Compare(a.Name, b.Name))
 	})
