@@ -34,8 +34,8 @@ type localReads struct {
 	lostBelow atomic.Int64
 }
 
-// noteRefill lowers lostBelow. Every former commit is below the floor, and then in the log that has reached the floor. The
-// sooner this is called, the fewer records does that end include which the node never had, and which may never be committed.
+// noteRefill lowers lostBelow to the floor, or to the log's end once the log has reached the floor. Both are beyond every
+// former commit. An early call keeps later records, which may never be committed, out of that bound.
 func (l *localReads) noteRefill(s node.State) {
 	end := int64(s.Floor.End)
 	if isRefilled := s.Floor == (core.Position{}); isRefilled {
