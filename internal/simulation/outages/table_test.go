@@ -37,7 +37,8 @@ const (
 		`|unfit-leaders-drop|two-slow-disks|near/load-random|load-(mixed-deadlines-slow-disk|hung-disk)-apply` +
 		`|load-(1mbit-large-result|10mbit-dead-connection|costly-100ms-trips)-submit-at-follower` +
 		`|embedded/3/(near/100ms-flushes|distant/follower-connections-reset|near/name-server|near/proxies|near/unmounted)` +
-		`|embedded/5/near/slow-disks|kraftd/3/near/dynamic-leader-killed|keeps-one-follower|split-vote`
+		`|embedded/5/near/slow-disks|kraftd/3/near/dynamic-leader-killed|keeps-one-follower|split-vote` +
+		`|embedded/3/near/load-beside-distant-import-apply-at-leader`
 )
 
 func TestMain(m *testing.M) {
