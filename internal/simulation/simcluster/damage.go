@@ -54,7 +54,8 @@ func (c *Cluster) damageDisk(r Random, n *Node, how stopping, onlyRecords bool) 
 	disk := n.Computer.Disk()
 	before := files(disk)
 	names := slices.DeleteFunc(slices.Sorted(maps.Keys(before)), func(name string) bool { return len(before[name]) == 0 })
-	pattern := Pick(r, "one file", "one file", "some files", "many files", "all segments", "the files being written", "the log directory")
+	pattern := Pick(r, "one file", "one file", "some files", "many files", "all segments", "the files being written",
+		"the log directory", "both copies of the vote")
 	if onlyRecords {
 		pattern = "one segment"
 	}
@@ -96,6 +97,8 @@ func isHit(r Random, pattern, name string, sorted []string) bool {
 		return r.OneIn(2)
 	case "all segments":
 		return isSegment(name)
+	case "both copies of the vote":
+		return path.Base(name) == quorumstate.FileName || path.Base(name) == "replica-state"
 	}
 	isLastSegment := isSegment(name) && !slices.ContainsFunc(sorted, func(other string) bool { return isSegment(other) && other > name })
 	return isLastSegment || path.Base(name) == log.PointFile || path.Base(name) == "committed"
