@@ -265,6 +265,9 @@ func (c *Cluster) abandon(n *Node) {
 
 // EndTrial ends the run before its last checks. Its recording and its history are still checked.
 func (c *Cluster) EndTrial(outcome string) {
+	if c.Refused { // a trial has one outcome, although its steps continue after the end
+		return
+	}
 	c.Logf("%s", outcome)
 	c.Counts[outcome]++
 	c.Refused = true
