@@ -7,6 +7,8 @@ var missingTopicLines = map[string]string{
 	"request": "INFO Sent auto-creation request for Set(__consumer_offsets) to the active controller.",
 }
 
+const topicCreatedLine = "INFO [QuorumController id=#] Replayed TopicRecord for topic __consumer_offsets with topic ID x."
+
 // newLongScene returns a scene that is too long for an excerpt, in which a single refusal would be a finding.
 func newLongScene() scene {
 	s := newScene("1, 2, 3")
@@ -90,7 +92,7 @@ func TestSeveralBrokersRequestInternalTopic(t *testing.T) {
 		{"the topic is created", func(s scene, line string, a, b int) {
 			s.repeat(30, 90, a, line)
 			s.repeat(30, 90, b, line)
-			s.at(91, 1, "INFO [QuorumController id=#] Replayed TopicRecord for topic __consumer_offsets with topic ID x.")
+			s.at(91, 1, topicCreatedLine)
 		}, "healthy"},
 	}
 	for kind, line := range missingTopicLines {
@@ -102,6 +104,97 @@ func TestSeveralBrokersRequestInternalTopic(t *testing.T) {
 					expect(t, s.examine(t), c.want, "")
 				})
 			}
+		}
+	}
+}
+
+// A broker may log a refusal after the topic has been created, since the response was late or the clocks differ.
+func TestRefusalAfterCreationOfInternalTopic(t *testing.T) {
+	const createdLog = "INFO Created log for partition __consumer_offsets-1 in /d/__consumer_offsets-1 with properties {}"
+	refusal := missingTopicLines["refusal"]
+	cases := []struct {
+		name  string
+		write func(s scene)
+		want  string
+	}{
+		{"of the same broker", func(s scene) {
+			s.at(91, 1, topicCreatedLine)
+			s.at(92, 4, refusal)
+		}, "unknown"}, // its errors continue until the logs end
+		{"of another broker", func(s scene) {
+			s.at(91, 1, topicCreatedLine)
+			s.at(92, 5, refusal)
+		}, "healthy"},
+		{"of the broker that has created a partition", func(s scene) {
+			s.at(91, 4, createdLog)
+			s.at(92, 4, refusal)
+		}, "unknown"},
+		{"of another broker, a minute later", func(s scene) {
+			s.at(91, 1, topicCreatedLine)
+			s.at(150, 5, refusal)
+		}, "healthy"},
+		{"for a minute, as after a deletion", func(s scene) {
+			s.at(91, 1, topicCreatedLine)
+			s.repeat(100, 160, 4, refusal)
+		}, "internal-topic []"},
+	}
+	for _, c := range cases {
+		t.Run(c.name, func(t *testing.T) {
+			s := newLongScene()
+			s.repeat(30, 90, 4, refusal)
+			c.write(s)
+			expect(t, s.examine(t), c.want, "")
+		})
+	}
+}
+
+// The controller logs the same refusals as the brokers, but does not say whose request it was.
+func TestControllerRefusesInternalTopic(t *testing.T) {
+	const (
+		reported = "internal-topic []"
+		result   = "INFO [QuorumController id=#] CreateTopics result(s): CreatableTopic(name='__consumer_offsets'): INVALID_REPLICATION_FACTOR (error)"
+	)
+	cases := []struct {
+		name  string
+		write func(s scene, brokersLine string)
+		want  string
+	}{
+		{"no broker logs a request", func(s scene, _ string) {
+			s.repeat(30, 54, 1, result)
+			s.restartBroker(60, 4)
+		}, reported},
+		{"two requests that both sides log", func(s scene, line string) {
+			for _, second := range []int{30, 60} {
+				s.at(second, 1, result)
+				s.at(second, 4, line)
+			}
+		}, "healthy"},
+		{"the requesters restart in turn", func(s scene, line string) {
+			s.repeat(30, 64, 1, result)
+			s.repeat(30, 54, 4, line)
+			s.repeat(30, 64, 5, line)
+			s.restartBroker(60, 4)
+			s.restartBroker(70, 5)
+		}, "healthy"},
+		{"one of two requesters restarts", func(s scene, line string) {
+			s.repeat(30, 54, 1, result)
+			s.repeat(30, 54, 4, line)
+			s.at(54, 5, line)
+			s.restartBroker(60, 4)
+		}, reported},
+		{"the refusals continue after the known requester's restart", func(s scene, line string) {
+			s.repeat(30, 90, 1, result)
+			s.repeat(30, 54, 4, line)
+			s.restartBroker(60, 4)
+		}, reported},
+	}
+	for kind, line := range missingTopicLines {
+		for _, c := range cases {
+			t.Run(kind+"/"+c.name, func(t *testing.T) {
+				s := newLongScene()
+				c.write(s, line)
+				expect(t, s.examine(t), c.want, "")
+			})
 		}
 	}
 }

@@ -260,7 +260,7 @@ func (t *Builder) conditionsAtEnd(elections []Election) (all []Condition) {
 		if key.kind == Fenced && c.set && c.neverCommitted(elections) {
 			continue
 		}
-		if key.kind.isOfTopic() && t.restarted(key.node, c.last) {
+		if key.kind.isOfTopic() && t.requestsEnded(key, c) {
 			continue
 		}
 		n := t.nodes[key.node]

@@ -31,31 +31,79 @@ func (t *Builder) startedBetween(node int32, from, to int64) bool {
 	return n != nil && from < n.started && n.started <= to
 }
 
-// mergeRequesters leaves one condition of each kind for each internal topic. That is the one with the latest line, extended
-// by those that precede it without a long pause. It reorders all.
+// lateRefusal is how long after the creation of a topic a broker may still log a refusal. It is the default of Kafka's
+// request.timeout.ms, and also allows for clocks that differ.
+const lateRefusal = int64(30 * time.Second)
+
+// requestsEnded reports whether the creation of a topic, or a restart, has ended the requests or refusals of a condition.
+func (t *Builder) requestsEnded(key conditionKey, c *condition) bool {
+	if !c.set {
+		return false
+	}
+	creation := t.conditions[conditionKey{kind: TopicMissing, node: -1, name: key.name}]
+	isCreated := creation != nil && !creation.set
+	if key.kind == TopicMissing && isCreated && c.last < creation.last+lateRefusal {
+		return true
+	}
+	if key.node < 0 {
+		return t.requestersRestarted(key.name, c.last)
+	}
+	return t.restarted(key.node, c.last)
+}
+
+// requestersRestarted reports whether each broker that has requested a topic has restarted since. One of them must have
+// done so after the controller's last refusal, which may otherwise be of a broker whose log is missing.
+func (t *Builder) requestersRestarted(topic string, lastRefusal int64) bool {
+	afterLastRefusal := false
+	for key, c := range t.conditions {
+		if isRequester := key.kind.isOfTopic() && key.name == topic && key.node >= 0; !isRequester {
+			continue
+		}
+		if !t.restarted(key.node, c.last) {
+			return false
+		}
+		afterLastRefusal = afterLastRefusal || t.restarted(key.node, lastRefusal)
+	}
+	return afterLastRefusal
+}
+
+// mergeRequesters leaves one condition of each kind for each internal topic. It reorders all.
 func mergeRequesters(all []Condition) (merged []Condition) {
 	slices.SortFunc(all, func(a, b Condition) int {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name), b.Last.Compare(a.Last), cmp.Compare(a.Node, b.Node))
 	})
-	for i, c := range all {
-		if !c.Kind.isOfTopic() {
-			merged = append(merged, c)
+	for len(all) > 0 {
+		first, n := all[0], 1
+		if first.Kind.isOfTopic() {
+			for n < len(all) && all[n].Kind == first.Kind && all[n].Name == first.Name {
+				n++
+			}
+			first = mergeTopic(all[:n])
+		}
+		merged, all = append(merged, first), all[n:]
+	}
+	return merged
+}
+
+// mergeTopic extends the first condition, which has the latest line, by those that precede it without a long pause.
+func mergeTopic(latestFirst []Condition) Condition {
+	merged := latestFirst[0]
+	ofController, ofBrokers := 0, 0
+	for _, c := range latestFirst {
+		withoutPause := merged.Evidence.At.Sub(c.Last) < time.Duration(maxPause)
+		if c.Set != merged.Set || !withoutPause {
 			continue
 		}
-		if isLatest := i == 0 || all[i-1].Kind != c.Kind || all[i-1].Name != c.Name; isLatest {
-			c.Node = -1
-			merged = append(merged, c)
-			continue
+		if c.Node < 0 {
+			ofController += c.Count
+		} else {
+			ofBrokers += c.Count
 		}
-		latest := &merged[len(merged)-1]
-		withoutPause := latest.Evidence.At.Sub(c.Last) < time.Duration(maxPause)
-		if c.Set != latest.Set || !withoutPause {
-			continue
-		}
-		latest.Count += c.Count
-		if c.Evidence.At.Before(latest.Evidence.At) {
-			latest.Evidence = c.Evidence
+		if c.Evidence.At.Before(merged.Evidence.At) {
+			merged.Evidence = c.Evidence
 		}
 	}
+	merged.Node = -1
+	merged.Count = max(ofController, ofBrokers) // both sides log the same refusals
 	return merged
 }
