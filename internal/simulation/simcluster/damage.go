@@ -54,7 +54,8 @@ func (c *Cluster) damageDisk(r Random, n *Node, how stopping, onlyRecords bool) 
 	disk := n.Computer.Disk()
 	before := files(disk)
 	names := slices.DeleteFunc(slices.Sorted(maps.Keys(before)), func(name string) bool { return len(before[name]) == 0 })
-	pattern := Pick(r, "one file", "both copies of the vote", "some files", "many files", "all segments", "the files being written", "the log directory")
+	pattern := Pick(r, "one file", "both copies of the vote", "some files", "many files", "all segments",
+		"the files being written", "the log directory")
 	if onlyRecords {
 		pattern = "one segment"
 	}
