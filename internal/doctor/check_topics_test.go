@@ -182,6 +182,11 @@ func TestControllerRefusesInternalTopic(t *testing.T) {
 			s.at(54, 5, line)
 			s.restartBroker(60, 4)
 		}, reported},
+		{"a requester of long ago restarts", func(s scene, line string) {
+			s.at(30, 4, line)
+			s.repeat(300, 360, 1, result)
+			s.restartBroker(365, 4)
+		}, reported},
 		{"the refusals continue after the known requester's restart", func(s scene, line string) {
 			s.repeat(30, 90, 1, result)
 			s.repeat(30, 54, 4, line)

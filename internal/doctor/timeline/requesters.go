@@ -52,9 +52,9 @@ func (t *Builder) requestsEnded(key conditionKey, c *condition) bool {
 }
 
 // requestersRestarted reports whether each broker that has requested a topic has restarted since. One of them must have
-// done so after the controller's last refusal, which may otherwise be of a broker whose log is missing.
+// asked until the controller's last refusal, which may otherwise be of a broker whose log is missing.
 func (t *Builder) requestersRestarted(topic string, lastRefusal int64) bool {
-	afterLastRefusal := false
+	explainsLastRefusal := false
 	for key, c := range t.conditions {
 		if isRequester := key.kind.isOfTopic() && key.name == topic && key.node >= 0; !isRequester {
 			continue
@@ -62,9 +62,10 @@ func (t *Builder) requestersRestarted(topic string, lastRefusal int64) bool {
 		if !t.restarted(key.node, c.last) {
 			return false
 		}
-		afterLastRefusal = afterLastRefusal || t.restarted(key.node, lastRefusal)
+		askedUntilThen := c.last > lastRefusal-lateRefusal && t.restarted(key.node, lastRefusal)
+		explainsLastRefusal = explainsLastRefusal || askedUntilThen
 	}
-	return afterLastRefusal
+	return explainsLastRefusal
 }
 
 // mergeRequesters leaves one condition of each kind for each internal topic. It reorders all.
