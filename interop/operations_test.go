@@ -226,7 +226,18 @@ func (o *operated) awaitHealthy(name string) {
 			assert.Equal(o, "healthy", verdict, "%s: %s", name, summary)
 			return
 		}
+		if strings.HasPrefix(summary, "the logs end with errors") {
+			o.extendLogs()
+		}
 	}
+}
+
+// extendLogs makes each broker log a line, by giving it a new partition. The doctor takes a repeated error as ended once
+// the log has gone on without it, but an idle broker logs nothing for minutes.
+func (o *operated) extendLogs() {
+	topic := fmt.Sprint("later-", time.Now().UnixNano())
+	_, err := o.admin.CreateTopic(o.Context(), 1, 3, nil, topic)
+	assert.NoError(o, err)
 }
 
 // restart starts nodes with another value of a setting, one after the other. An empty value removes the setting.
