@@ -119,19 +119,19 @@ func TestRefusalAfterCreationOfInternalTopic(t *testing.T) {
 	}{
 		{"of the same broker", func(s scene) {
 			s.at(91, 1, topicCreatedLine)
-			s.at(92, 4, refusal)
+			s.at(92, 4, "%s", refusal)
 		}, "unknown"}, // its errors continue until the logs end
 		{"of another broker", func(s scene) {
 			s.at(91, 1, topicCreatedLine)
-			s.at(92, 5, refusal)
+			s.at(92, 5, "%s", refusal)
 		}, "healthy"},
 		{"of the broker that has created a partition", func(s scene) {
 			s.at(91, 4, createdLog)
-			s.at(92, 4, refusal)
+			s.at(92, 4, "%s", refusal)
 		}, "unknown"},
 		{"of another broker, a minute later", func(s scene) {
 			s.at(91, 1, topicCreatedLine)
-			s.at(150, 5, refusal)
+			s.at(150, 5, "%s", refusal)
 		}, "healthy"},
 		{"for a minute, as after a deletion", func(s scene) {
 			s.at(91, 1, topicCreatedLine)
@@ -166,7 +166,7 @@ func TestControllerRefusesInternalTopic(t *testing.T) {
 		{"two requests that both sides log", func(s scene, line string) {
 			for _, second := range []int{30, 60} {
 				s.at(second, 1, result)
-				s.at(second, 4, line)
+				s.at(second, 4, "%s", line)
 			}
 		}, "healthy"},
 		{"the requesters restart in turn", func(s scene, line string) {
@@ -179,11 +179,11 @@ func TestControllerRefusesInternalTopic(t *testing.T) {
 		{"one of two requesters restarts", func(s scene, line string) {
 			s.repeat(30, 54, 1, result)
 			s.repeat(30, 54, 4, line)
-			s.at(54, 5, line)
+			s.at(54, 5, "%s", line)
 			s.restartBroker(60, 4)
 		}, reported},
 		{"a requester of long ago restarts", func(s scene, line string) {
-			s.at(30, 4, line)
+			s.at(30, 4, "%s", line)
 			s.repeat(300, 360, 1, result)
 			s.restartBroker(365, 4)
 		}, reported},
