@@ -1,6 +1,9 @@
 package doctor
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 var missingTopicLines = map[string]string{
 	"refusal": "WARN Auto topic creation failed for __consumer_offsets with error 'INVALID_REPLICATION_FACTOR'",
@@ -187,8 +190,23 @@ func TestControllerRefusesInternalTopic(t *testing.T) {
 			s.repeat(300, 360, 1, result)
 			s.restartBroker(365, 4)
 		}, reported},
+		{"the requester restarts, and its clock is 20 seconds behind", func(s scene, line string) {
+			s.repeat(50, 74, 1, result)
+			s.repeat(30, 54, 4, line)
+			s.restartBroker(120, 4)
+		}, "healthy"},
+		{"a broker that asked until a minute before the last refusal restarts", func(s scene, line string) {
+			s.repeat(30, 114, 1, result)
+			s.repeat(30, 54, 4, line)
+			s.restartBroker(120, 4)
+		}, reported},
+		{"the requester of another topic restarts", func(s scene, line string) {
+			s.repeat(30, 54, 1, result)
+			s.repeat(30, 54, 4, strings.ReplaceAll(line, "__consumer_offsets", "__transaction_state"))
+			s.restartBroker(60, 4)
+		}, reported},
 		{"the refusals continue after the known requester's restart", func(s scene, line string) {
-			s.repeat(30, 90, 1, result)
+			s.repeat(30, 80, 1, result) // within 30 seconds of the last request
 			s.repeat(30, 54, 4, line)
 			s.restartBroker(60, 4)
 		}, reported},
