@@ -14,7 +14,10 @@ import (
 )
 
 // words is a state machine that holds a list of words.
-type words struct{ said []string }
+type words struct {
+	said    []string
+	elected chan int32 // receives an epoch in which this node leads
+}
 
 func (w *words) Apply(b node.Batch) error {
 	for _, r := range b.Records {
@@ -45,8 +48,12 @@ func (w *words) Load(r node.SnapshotReader) error {
 }
 
 func (w *words) LeaderChange(l node.Leadership) {
-	if l.Self {
-		fmt.Println("leads epoch", l.Epoch)
+	if !l.Self {
+		return
+	}
+	select {
+	case w.elected <- l.Epoch:
+	default: // blocking here would delay Apply
 	}
 }
 
@@ -59,7 +66,7 @@ func Example() {
 		panic(err)
 	}
 	defer os.RemoveAll(dir)
-	w := new(words)
+	w := &words{elected: make(chan int32, 1)}
 	n, err := node.Start(node.Config{
 		ID: 1, Dir: dir, Voters: []node.Voter{{ID: 1, Addr: "127.0.0.1:9091"}}, Listen: "127.0.0.1:0", Machine: w,
 		Core: core.Config{ElectionTimeout: 10},
@@ -69,14 +76,13 @@ func Example() {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 	defer cancel()
-	var offset int64
-	for { // retry until the node is the leader
-		offset, _, err = n.Propose(ctx, [][]byte{[]byte("hello"), []byte("world")})
-		if !errors.Is(err, node.ErrNotLeader) {
-			break
-		}
-		time.Sleep(time.Millisecond)
+	select {
+	case epoch := <-w.elected:
+		fmt.Println("leads epoch", epoch)
+	case <-ctx.Done():
+		panic(ctx.Err())
 	}
+	offset, _, err := n.Propose(ctx, [][]byte{[]byte("hello"), []byte("world")})
 	fmt.Println("committed at", offset, err)
 	if _, err := n.Read(ctx); err == nil {
 		fmt.Println(strings.Join(w.said, " "))

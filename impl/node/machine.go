@@ -22,7 +22,8 @@ type Machine interface {
 	// that it received a snapshot.
 	Load(r SnapshotReader) error
 	// LeaderChange reports a new leader or epoch. It may skip intermediate ones. This node's own
-	// leadership is reported once all records of earlier epochs are applied.
+	// leadership is reported once all records of earlier epochs are applied. A [Node.Propose] that has not waited
+	// for that report can succeed before it.
 	LeaderChange(l Leadership)
 }
 
