@@ -6,7 +6,7 @@
 // is enough; the environment variable QUORATE_DEFECT selects the defect of a run. There are two tables:
 //
 //   - [Flushes]: each call in impl that makes data durable is removed in turn. The calls
-//     are found by parsing the source, so that none is missed.
+//     are found by their types, so that none is missed.
 //   - [Core]: each defect breaks one rule of the core, of snapshots or of controllers.
 //
 // For each defect, the test of package judge runs simulator seeds in order and applies three independent checks to

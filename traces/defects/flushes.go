@@ -4,9 +4,8 @@ import (
 	"context"
 	"fmt"
 	"go/ast"
-	"go/parser"
 	"go/token"
-	"io/fs"
+	"go/types"
 	"os"
 	"path"
 	"path/filepath"
@@ -14,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/shared/overlay"
+	"github.com/quorate/quorate/internal/shared/typecheck"
 )
 
 // Site is a call that flushes data or requests a flush.
@@ -32,58 +32,71 @@ type Site struct {
 // Key returns an identifier of the site that does not depend on its line number.
 func (s *Site) Key() string { return s.File + ": " + s.Call }
 
-// flushing lists the names of the functions in impl that make data durable.
+// flushing lists the functions that make data durable, as go/types names them without the module's path. A new function
+// that wraps one of them need not be added, since the call within it is found.
 var flushing = []string{
-	"Sync", "Fdatasync", "SyncDir", "WriteFile", "WriteFileAfter", "Flush", "flush", "flushUnpadded",
-	"Save", "SaveAfter", "save", "rewriteTail", "writeStart", "writeDerived",
+	"syscall.Fdatasync", "impl/fs.WriteFile", "impl/fs.WriteFileAfter",
+	"(*impl/log.Log).Flush", "(*impl/log.Log).flush", "(*impl/log.Log).flushUnpadded", "(*impl/log.Log).rewriteTail",
+	"(*impl/log.Log).writeDerived", "(*impl/log.Log).writeStart", "(*impl/log.recoveryPoint).save",
+	"(*impl/quorumstate.Store).Save", "(*impl/quorumstate.Store).SaveAfter",
+	"(*impl/driver.Driver).Flush", "(impl/driver.Hooks).Flush", "(impl/recovery.directory).flush",
+	"(impl/replicated.source).save", "(*impl/replicated/internal/session.Machine).Sync", "(impl/replicated/internal/session.Disk).Sync",
+}
+
+// isFlush reports whether a function is listed in flushing, or is the method by which an fs.File or an fs.FS flushes. Any
+// type may implement those, so their signatures identify them.
+func isFlush(f *types.Func) bool {
+	signature := f.Signature()
+	takes := func(want ...types.Type) bool {
+		return slices.EqualFunc(slices.Collect(signature.Params().Variables()), want,
+			func(v *types.Var, t types.Type) bool { return types.Identical(v.Type(), t) })
+	}
+	flushesFile := f.Name() == "Sync" && takes()
+	flushesDirectory := f.Name() == "SyncDir" && takes(types.Typ[types.String])
+	if signature.Recv() != nil && (flushesFile || flushesDirectory) {
+		return true
+	}
+	return slices.Contains(flushing, strings.ReplaceAll(f.FullName(), module+"/", ""))
 }
 
 // notCode lists the packages of impl that only tests, simulations and generators use.
 var notCode = []string{"impl/sim", "impl/configdef/generate"}
 
-// Sites returns the flush calls in impl, which it recognizes by function name.
+// Sites returns the flush calls in impl, which it recognizes by their types. It needs the go command. Separate modules
+// below impl are left out: they are applications of the node, not parts of it.
 func Sites(root string) ([]Site, error) {
+	packages, err := typecheck.Load(root, "./impl/...")
+	if err != nil {
+		return nil, err
+	}
 	var list []Site
-	err := filepath.WalkDir(filepath.Join(root, "impl"), func(name string, d fs.DirEntry, err error) error {
+	for _, dir := range packages.Dirs() {
+		if slices.Contains(notCode, dir) {
+			continue
+		}
+		info := &types.Info{Uses: map[*ast.Ident]types.Object{}}
+		files, err := packages.Check(dir, nil, info)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		rel, err := filepath.Rel(root, name)
-		if err != nil {
-			return err
+		for _, file := range files {
+			found, err := sitesOf(root, file, packages.Positions, info)
+			if err != nil {
+				return nil, err
+			}
+			list = append(list, found...)
 		}
-		rel = filepath.ToSlash(rel)
-		if d.IsDir() && (slices.Contains(notCode, rel) || isModule(name)) {
-			return filepath.SkipDir
-		}
-		if d.IsDir() || !strings.HasSuffix(rel, ".go") || strings.HasSuffix(rel, "_test.go") {
-			return nil
-		}
-		found, err := sitesOf(name, rel)
-		list = append(list, found...)
-		return err
-	})
-	return list, err
+	}
+	return list, nil
 }
 
-// isModule reports whether dir holds a separate Go module. Such a module is an application of the node, not a part
-// of it.
-func isModule(dir string) bool {
-	_, err := os.Stat(filepath.Join(dir, "go.mod"))
-	return err == nil
-}
-
-func sitesOf(name, rel string) ([]Site, error) {
-	b, err := os.ReadFile(name)
+func sitesOf(root string, file *ast.File, fset *token.FileSet, info *types.Info) ([]Site, error) {
+	name := fset.File(file.Pos()).Name()
+	b, err := os.ReadFile(filepath.Join(root, filepath.FromSlash(name)))
 	if err != nil {
 		return nil, err
 	}
 	text := string(b)
-	fset := token.NewFileSet()
-	file, err := parser.ParseFile(fset, rel, text, parser.SkipObjectResolution)
-	if err != nil {
-		return nil, err
-	}
 	of := func(n ast.Node) string { return text[fset.Position(n.Pos()).Offset:fset.Position(n.End()).Offset] }
 	var list []Site
 	ast.Inspect(file, func(n ast.Node) bool {
@@ -91,18 +104,18 @@ func sitesOf(name, rel string) ([]Site, error) {
 		if !ok {
 			return true
 		}
-		called := ""
+		var called types.Object
 		switch f := call.Fun.(type) {
 		case *ast.Ident:
-			called = f.Name
+			called = info.Uses[f]
 		case *ast.SelectorExpr:
-			called = f.Sel.Name
+			called = info.Uses[f.Sel]
 		}
-		if !slices.Contains(flushing, called) {
+		if f, ok := called.(*types.Func); !ok || !isFlush(f) {
 			return true
 		}
 		site := Site{
-			File: rel, Line: fset.Position(call.Pos()).Line, Call: of(call),
+			File: name, Line: fset.Position(call.Pos()).Line, Call: of(call),
 			start: fset.Position(call.Pos()).Offset, end: fset.Position(call.End()).Offset, callee: of(call.Fun),
 		}
 		for _, a := range call.Args {
@@ -223,10 +236,8 @@ var Flushes = []Flush{
 	{Site: "impl/kraftd/tracehttp.go: fs.WriteFile(r.fsys(), r.on(), []byte(run+\"\\n\"))", Reason: "selects the trace that the next process continues; traces are not replica state"},
 	{Site: "impl/replicated/dir.go: fs.WriteFile(fsys, path.Join(c.Dir, joiningFile), nil)", Reason: "if the marker file is lost, the node stays an observer"},
 	{Site: "impl/replicated/members.go: fsys.SyncDir(n.cfg.Dir)", Reason: "if the marker file reappears, the node joins again, which is safe"},
-	{Site: "impl/replicated/internal/session/snapshot.go: w.Flush()", Reason: "empties a buffer into a snapshot, which the node flushes"},
 	{Site: "impl/replicated/disk.go: n.machine.Sync(int64(n.node.State().LogStart))", Reason: "flushes the user's storage, which is not a file of the node; TestDiskMachineResumes crashes it"},
 	{Site: "impl/replicated/internal/session/disk.go: m.disk.Sync(keep)", Reason: "forwards that call to the user's machine"},
-	{Site: "impl/replicated/disk.go: buffered.Flush()", Reason: "empties a buffer into a staged state, which Freeze flushes"},
 	{Site: "impl/node/deprecated.go: l.Flush(id, end)", Reason: "forwards a deprecated method that the node itself does not call"},
 	{Site: "impl/recovery/directory.go: d.fsys.SyncDir(d.path)", What: "each name that a recovery changes", Tests: "TestBackupIsDurable", NoSeeds: true},
 	{Site: "impl/recovery/directory.go: f.Sync()", What: "each file that a repair writes or cuts", Tests: "TestEveryCrashOfARepair", NoSeeds: true},
@@ -243,7 +254,6 @@ var Flushes = []Flush{
 	{Site: "impl/replicated/rejoin.go: fs.WriteFile(fileSystem(&n.cfg), path.Join(n.cfg.Dir, formerIDsFile), []byte(text))",
 		Reason: "if the file is lost, the node stays an observer"},
 	{Site: "impl/replicated/rejoin.go: fs.WriteFile(fsys, path.Join(n.cfg.Dir, joiningFile), nil)", Reason: "if the marker file is lost, the node stays an observer"},
-	{Site: "impl/recovery/advice.go: table.Flush()", Reason: "prints a table"},
 	{Site: "impl/driver/unrecorded.go: d.log.Flush()", Reason: "runs on a scratch disk of a simulated machine"},
 }
 
