@@ -11,7 +11,6 @@ import (
 	"log"
 	"os"
 	"os/exec"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -21,16 +20,17 @@ import (
 	"github.com/quorate/quorate/checker/liveness"
 	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/internal/shared/overlay"
+	"github.com/quorate/quorate/internal/shared/planted/published"
 	"github.com/quorate/quorate/spec/audit"
 )
 
-// variable is the environment variable that selects the active bug in the edited copy of this program.
-const variable = "QUORATE_BUG"
+// list is the file that has the bugs.
+const list = "internal/shared/planted/published/bugs.go"
 
 func main() {
 	log.SetFlags(0)
 	var err error
-	if id := os.Getenv(variable); id != "" {
+	if id := os.Getenv(published.Variable); id != "" {
 		err = report(id)
 	} else {
 		err = run(os.Args[1:])
@@ -43,8 +43,8 @@ func main() {
 // run builds this program with all edits, and runs it for each of the named bugs, or for all.
 func run(only []string) error {
 	for _, id := range only {
-		if !slices.ContainsFunc(bugs, func(b bug) bool { return b.id == id }) {
-			return fmt.Errorf("unknown bug %q: see bench/published/bugs.go", id)
+		if !slices.ContainsFunc(published.Bugs, func(b published.Bug) bool { return b.ID == id }) {
+			return fmt.Errorf("unknown bug %q: see %s", id, list)
 		}
 	}
 	dir, err := os.MkdirTemp("", "published")
@@ -60,12 +60,12 @@ func run(only []string) error {
 	if out, err := exec.Command("go", "build", "-overlay", overlayFile, "-o", program, "./bench/published").CombinedOutput(); err != nil {
 		return fmt.Errorf("building the edited specifications: %w\n%s", err, out)
 	}
-	for _, b := range bugs {
-		if len(only) == 0 || slices.Contains(only, b.id) {
+	for _, b := range published.Bugs {
+		if len(only) == 0 || slices.Contains(only, b.ID) {
 			cmd := exec.Command(program)
-			cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), variable+"="+b.id), os.Stdout, os.Stderr
+			cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), published.Variable+"="+b.ID), os.Stdout, os.Stderr
 			if err := cmd.Run(); err != nil {
-				return fmt.Errorf("%s: %w", b.id, err)
+				return fmt.Errorf("%s: %w", b.ID, err)
 			}
 		}
 	}
@@ -76,14 +76,9 @@ func run(only []string) error {
 // overlay file for go build.
 func writeOverlay(root, dir string) (string, error) {
 	files := overlay.Files{}
-	for _, b := range bugs {
-		for _, e := range b.edits {
-			file := path.Join("spec", e.file)
-			if err := files.Replace(root, file, e.old, strings.ReplaceAll(e.new, "BUG", fmt.Sprintf("(publishedBug == %q)", b.id))); err != nil {
-				return "", fmt.Errorf("update %s in bench/published/bugs.go: %w", b.id, err)
-			}
-			pkg := path.Dir(file)
-			files[pkg+"/published.go"] = fmt.Sprintf("package %s\nimport \"os\"\nvar publishedBug = os.Getenv(%q)\n", path.Base(pkg), variable)
+	for _, b := range published.Bugs {
+		if err := b.Apply(files, root); err != nil {
+			return "", fmt.Errorf("update %s in %s: %w", b.ID, list, err)
 		}
 	}
 	return files.Write(root, dir)
@@ -91,12 +86,12 @@ func writeOverlay(root, dir string) (string, error) {
 
 // report prints the score of the active bug.
 func report(id string) error {
-	b, _ := module.Named(bugs, func(b *bug) bool { return b.id == id })
+	b, _ := module.Named(published.Bugs, func(b *published.Bug) bool { return b.ID == id })
 	verdict := "not expressible"
-	for _, name := range strings.Fields(b.module) {
+	for _, name := range strings.Fields(b.Module) {
 		m := audit.Specifications[slices.IndexFunc(audit.Specifications, func(m *module.Module) bool { return m.Name == name })]
 		var err error
-		if verdict, err = score(m, slices.Contains(ofProgress, id)); err != nil {
+		if verdict, err = score(m, slices.Contains(published.OfProgress, id)); err != nil {
 			return err
 		}
 		if strings.HasPrefix(verdict, "outcome") {

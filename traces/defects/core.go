@@ -154,7 +154,7 @@ var core = []Defect{
 		in("reads.go", "case rs.active() && r.confirmations() >= majority(len(r.voters)):", "case rs.active():"),
 	}},
 	{Name: "read-old-hw", Wrong: "a new leader serves reads at the high watermark that it had as a follower", Edits: []Edit{
-		in("roles.go", "\tr.hw = UnknownOffset // unknown until a record of this epoch is committed\n", ""),
+		in("roles.go", "= Leader, r.cfg.ID, NoKey\n\tr.hw = UnknownOffset", "= Leader, r.cfg.ID, NoKey"),
 		in("reads.go", "\tr.assert(r.hw > r.lead.epochStart, \"started a read before a record of the epoch was committed\")\n", ""),
 	}},
 	{Name: "read-late-join", Wrong: "a read joins a confirmation round that is already in progress", Edits: []Edit{

@@ -23,20 +23,11 @@ func root(t *testing.T) string {
 	return r
 }
 
-// TestTexts checks that each text that a defect replaces occurs exactly once.
-func TestTexts(t *testing.T) {
-	root := root(t)
-	require.NoError(t, apply(overlay.Files{}, root, blind))
+func TestNamesAreUnique(t *testing.T) {
 	names := map[string]bool{}
 	for _, d := range Core {
 		require.False(t, names[d.Name], d.Name)
 		names[d.Name] = true
-		s := overlay.Files{}
-		require.NoError(t, apply(s, root, d.Edits), d.Name)
-		for file, text := range s {
-			_, err := parser.ParseFile(token.NewFileSet(), file, text, parser.SkipObjectResolution)
-			require.NoError(t, err, d.Name)
-		}
 	}
 }
 
@@ -83,27 +74,6 @@ if defect1 {`)
 	require.Contains(t, all["a.go"], "if defect2 { func() { panic(1) }(); return }\n//line a.go:10\n}")
 	_, err := parser.ParseFile(token.NewFileSet(), "a.go", all["a.go"], 0)
 	require.NoError(t, err)
-}
-
-// TestSites checks that the table lists exactly the flush calls in impl.
-func TestSites(t *testing.T) {
-	root := root(t)
-	sites, err := Sites(root)
-	require.NoError(t, err)
-	pairs, err := Match(sites)
-	require.NoError(t, err)
-	require.NotEmpty(t, pairs)
-	for _, p := range pairs {
-		s, err := p.without(root)
-		require.NoError(t, err)
-		_, err = parser.ParseFile(token.NewFileSet(), p.File, s[p.File], parser.SkipObjectResolution)
-		require.NoError(t, err, p.Key())
-	}
-
-	_, err = Match(sites[1:])
-	require.ErrorContains(t, err, "not in the source: "+sites[0].Key())
-	_, err = Match(append(slices.Clone(sites), sites[0]))
-	require.ErrorContains(t, err, "twice")
 }
 
 // TestApply checks that a missing, duplicate or unchanged text is an error.

@@ -57,11 +57,9 @@ var floorDefects = []Defect{
 	}},
 }
 
-// floorSources returns the files that contain all of floorDefects, each behind a switch.
-func floorSources(t *testing.T) overlay.Files {
-	files := withSwitches(t, floorDefects)
+// addFloorState declares the variable that old-response-lowers-floor needs. A defect can only change functions.
+func addFloorState(files overlay.Files) {
 	files["impl/core/defects_state.go"] = "package core\n\nimport \"sync\"\n\nvar oldEnds sync.Map\n"
-	return files
 }
 
 func TestEachFloorMutationIsPlanted(t *testing.T) {
@@ -75,14 +73,15 @@ func TestEachFloorMutationIsPlanted(t *testing.T) {
 		planted = append(planted, d.Name)
 	}
 	require.ElementsMatch(t, specified, planted)
-	floorSources(t)
 }
 
 // TestFloorMutations runs damage trials with each mutation, until the trace validator rejects a recording. Other failures of a
 // trial do not count.
 func TestFloorMutations(t *testing.T) {
 	testlevel.RequireUnlessSet(t, testlevel.Release, "floor-mutations")
-	tracegen := buildSimulator(t, floorSources(t))
+	files := withSwitches(t, floorDefects)
+	addFloorState(files)
+	tracegen := buildSimulator(t, files)
 	_, trialsOfCheck := seedsOfCheck(t)
 	for _, d := range floorDefects {
 		t.Run(d.Name, func(t *testing.T) {

@@ -100,7 +100,6 @@ var negatedRows = []Defect{
 const rowOfOldSoftware = "old software cannot use"
 
 func TestEveryRowIsNegated(t *testing.T) {
-	withSwitches(t, negatedRows)
 	for _, page := range []string{"kip-1170.md", "kip-1262.md"} {
 		text, err := os.ReadFile(filepath.Join(root(t), "docs", page))
 		require.NoError(t, err)

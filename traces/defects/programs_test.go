@@ -66,15 +66,25 @@ var publishedFaults = []Defect{
 	}},
 }
 
-// withSwitches returns the files that contain some defects, each behind a switch.
-func withSwitches(t *testing.T, list []Defect) overlay.Files {
-	all := newSwitches(root(t))
+// behindSwitches returns the files that contain some defects, each behind a switch.
+func behindSwitches(root string, list ...Defect) (overlay.Files, error) {
+	all := newSwitches(root)
 	for _, d := range list {
 		changed := overlay.Files{}
-		require.NoError(t, apply(changed, all.root, d.Edits), d.Name)
-		require.NoError(t, all.add(d.Name, changed))
+		if err := apply(changed, root, d.Edits); err != nil {
+			return nil, err
+		}
+		if err := all.add(d.Name, changed); err != nil {
+			return nil, err
+		}
 	}
-	return all.sources()
+	return all.sources(), nil
+}
+
+func withSwitches(t *testing.T, list []Defect) overlay.Files {
+	files, err := behindSwitches(root(t), list...)
+	require.NoError(t, err)
+	return files
 }
 
 // simulator is the path of a tracegen that has defects behind switches.
@@ -109,11 +119,6 @@ func seedsOfCheck(t *testing.T) (ordinary, damage int) {
 	fmt.Sscan(string(lines[0][1]), &ordinary)
 	fmt.Sscan(string(lines[1][1]), &damage)
 	return ordinary, damage
-}
-
-func TestPublishedFaultsApply(t *testing.T) {
-	withSwitches(t, publishedFaults)
-	seedsOfCheck(t)
 }
 
 // TestPublishedFaults reports for each fault whether the runs of make check find it, or else a minute of further ones.

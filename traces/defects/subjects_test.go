@@ -107,9 +107,4 @@ func requireCheckFails(t *testing.T, list []Defect) {
 	}
 }
 
-func TestSubjectFaultsApply(t *testing.T) {
-	withSwitches(t, subjectFaults)
-	cheapestFirst(t)
-}
-
 func TestSubjectFaults(t *testing.T) { requireCheckFails(t, subjectFaults) }

@@ -1,11 +1,12 @@
 // Package planted builds the programs with deliberate faults, for tests that show that a check finds them.
 //
-// A list of faults is a file testdata/*-faults.json or testdata/*-fixes.json of any package. A quick test of this
-// package finds all lists, and fails if a change of the source has made a fault stale.
+// A list of faults is a file testdata/*-faults.json or testdata/*-fixes.json of any package. TestNoFaultIsStale
+// in traces/defects finds all lists, and names each fault that a change of the source has made stale.
 package planted
 
 import (
 	"encoding/json"
+	"errors"
 	"os"
 	"os/exec"
 	"path"
@@ -46,14 +47,25 @@ func Read(t testing.TB, file string) (faults []Fault) {
 	return faults
 }
 
-// Sources returns the files that the fault changes.
-func (f Fault) Sources(t testing.TB) overlay.Files {
-	t.Helper()
-	require.NotEmpty(t, f.Edits, "%s has no edits", f.Name)
+// Apply returns the files that the fault changes in the module at root.
+func (f Fault) Apply(root string) (overlay.Files, error) {
+	if len(f.Edits) == 0 {
+		return nil, errors.New("it has no edits")
+	}
 	files := overlay.Files{}
 	for _, e := range f.Edits {
-		require.NoError(t, files.Replace(root(t), e.File, e.Old, e.New), "%s no longer applies", f.Name)
+		if err := files.Replace(root, e.File, e.Old, e.New); err != nil {
+			return nil, err
+		}
 	}
+	return files, nil
+}
+
+// Sources is [Fault.Apply] for a test of the main module.
+func (f Fault) Sources(t testing.TB) overlay.Files {
+	t.Helper()
+	files, err := f.Apply(root(t))
+	require.NoError(t, err, "%s no longer applies", f.Name)
 	return files
 }
 

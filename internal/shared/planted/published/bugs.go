@@ -1,9 +1,9 @@
-package main
+package published
 
-// bug is a published bug, expressed as edits of the source. module names the modules that are checked, separated by
+// Bug is a published bug, expressed as edits of the source. Module names the modules that are checked, separated by
 // spaces. A bug without edits cannot be expressed in the specification.
-type bug struct {
-	id, module string
+type Bug struct {
+	ID, Module string
 	edits      []edit
 }
 
@@ -11,7 +11,8 @@ type bug struct {
 // runs of that bug only.
 type edit struct{ file, old, new string }
 
-var bugs = []bug{
+// Bugs lists the published bugs.
+var Bugs = []Bug{
 	{"little-raft-44", "election", []edit{
 		{"kraft/election.go", "\tif !c.learn(r, m) {\n\t\treturn true\n\t}\n\ttallies",
 			"\tif BUG && r.Role == Candidate && m.Granted && !m.PreVote {\nc.Rules.Tally(c, r, m.Src)\n}\n\tif !c.learn(r, m) {\n\t\treturn true\n\t}\n\ttallies"},
@@ -43,7 +44,7 @@ var bugs = []bug{
 		{"users/node.go", "\tn.State = image.State\n", "if BUG {\nimage.State.Keys |= n.State.Keys\n}\n\tn.State = image.State\n"},
 	}},
 	{"etcd-raft-8ecce32", "users", []edit{
-		{"users/node.go", "\tn.Applied = end\n\treturn true\n}\n\n// load", "if BUG {\nend = below\n}\n\tn.Applied = end\n\treturn true\n}\n\n// load"},
+		after("users/node.go", "\t\tn.State.apply(at, n.Log.At(at))\n\t}\n", "if BUG {\nend = below\n}\n"),
 	}},
 	{"KAFKA-15345", "bootstrap", []edit{
 		{"bootstrap/activation.go", "x.Rules.Leads(c, hw))", "x.Rules.Leads(c, hw) || BUG && c.lastEpoch() == 0)"},
@@ -253,7 +254,7 @@ var bugs = []bug{
 	}},
 	// Empty contents mark a snapshot that could not be loaded.
 	{"RedisLabs-raft-162", "election", []edit{
-		before("kraft/snapshot.go", "r.Fetching = Fetching{}\n\treturn true\n}\n\n// BelowLog",
+		after("kraft/snapshot.go", "\tif !c.Require(IsReceiving, r.Fetching.Snapshot.End > 0) {\n\t\treturn false\n\t}\n",
 			"if f := &r.Fetching; BUG && f.complete() {\nhad := f.Contents.End() > 0\nf.Contents = Log{}\nreturn had\n}\n"),
 		after("kraft/snapshot.go", "f.Snapshot.End > 0 && f.complete()", " && (!BUG || f.Contents.End() > 0)"),
 	}},
@@ -288,8 +289,8 @@ const (
 var votersOfSnapshot = before("kraft/membership.go", "\tvoters, _ := r.Log.lastVoters()\n\treturn voters\n",
 	"if _, at := r.Log.lastVoters(); BUG && at < r.Snapshots.Latest().End && r.Snapshots.Latest().spare != 0 {\nreturn Set(r.Snapshots.Latest().spare)\n}\n")
 
-// ofProgress lists the bugs whose reports describe a lack of progress.
-var ofProgress = []string{
+// OfProgress lists the bugs whose reports describe a lack of progress.
+var OfProgress = []string{
 	"camunda-10183", "nebula-1769", "redpanda-30817", "redpanda-31547", "redpanda-31642",
 	"ra-439", "oracles-32", "hashicorp-raft-524", "redpanda-2071", "hashicorp-raft-94", "RedisLabs-raft-2",
 	"RedisLabs-raft-49", "raft-rs-368", "camunda-4451",

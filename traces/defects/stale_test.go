@@ -1,0 +1,107 @@
+package defects
+
+import (
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/internal/shared/overlay"
+	"github.com/quorate/quorate/internal/shared/planted"
+	"github.com/quorate/quorate/internal/shared/planted/published"
+	"github.com/quorate/quorate/internal/shared/testlevel"
+	"github.com/quorate/quorate/internal/shared/typecheck"
+)
+
+// TestNoFaultIsStale applies each planted fault of the project, and type-checks the packages that it changes. Faults quote
+// the source, so any edit can make one stale. That is why this test is not quick, and why no other applies them all.
+func TestNoFaultIsStale(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
+	root := root(t)
+	packages, err := typecheck.Load(root, "./impl/...", "./spec/...", "./internal/shared/host")
+	require.NoError(t, err)
+	// check takes the files with a fault, or the error of applying it.
+	check := func(t *testing.T, fault string, changed overlay.Files, err error) (isFresh bool) {
+		t.Helper()
+		if err == nil {
+			err = packages.CheckChanged(changed)
+		}
+		if err != nil {
+			t.Errorf("%s is stale: %v", fault, err)
+		}
+		return err == nil
+	}
+
+	for name, list := range map[string][]Defect{
+		"Core": Core, "publishedFaults": publishedFaults, "subjectFaults": subjectFaults, "negatedRows": negatedRows,
+		"floorDefects": floorDefects,
+	} {
+		t.Run(name, func(t *testing.T) {
+			for _, d := range list {
+				changed, err := behindSwitches(root, d)
+				if err == nil && name == "floorDefects" {
+					addFloorState(changed)
+				}
+				check(t, d.Name, changed, err)
+			}
+		})
+	}
+	t.Run("blind", func(t *testing.T) {
+		changed := overlay.Files{}
+		check(t, "blind", changed, apply(changed, root, blind))
+	})
+	t.Run("Flushes", func(t *testing.T) {
+		sites, err := Sites(root)
+		require.NoError(t, err)
+		pairs, err := Match(sites)
+		require.NoError(t, err)
+		for _, p := range pairs {
+			changed, err := p.without(root)
+			check(t, p.Key(), changed, err)
+		}
+	})
+	t.Run("published.Bugs", func(t *testing.T) {
+		earlier := overlay.Files{} // these bugs are built together, and one may use a field that an earlier one adds
+		for _, b := range published.Bugs {
+			changed := maps.Clone(earlier)
+			if check(t, b.ID, changed, b.Apply(changed, root)) {
+				earlier = changed
+			}
+		}
+	})
+	for _, list := range storedLists(t, root) {
+		t.Run(list, func(t *testing.T) {
+			for _, f := range planted.Read(t, filepath.Join(root, list)) {
+				changed, err := f.Apply(root)
+				check(t, f.Name, changed, err)
+			}
+		})
+	}
+	t.Run("the steps of make check", func(t *testing.T) { // the tests of these lists take their commands from the Makefile
+		seedsOfCheck(t)
+		cheapestFirst(t)
+	})
+}
+
+// storedLists returns the paths of all lists of package planted, relative to the root.
+func storedLists(t *testing.T, root string) (found []string) {
+	isList := regexp.MustCompile(`(^|/)testdata/[^/]*-(faults|fixes)\.json$`).MatchString
+	require.NoError(t, fs.WalkDir(os.DirFS(root), ".", func(name string, d fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case d.IsDir() && (name == "out" || name == "bin" || name == ".git"):
+			return fs.SkipDir
+		case isList(name):
+			found = append(found, name)
+		}
+		return nil
+	}))
+	assert.Contains(t, found, "interop/testdata/planted-faults.json")
+	return found
+}
