@@ -50,14 +50,14 @@ func TestCommandsOfTheManual(t *testing.T) {
 		pages = append(pages, found...)
 	}
 	command := regexp.MustCompile("(?m)(?:^ *|`|=1 )(?:go run \\./(?:cmd|spec)/|bin/)?quorate(?:/kraft)? ((?:'[^']*'|[^'`\n])+?)(?:`|  |$)")
-	parsed := regexp.MustCompile(`^[\w-]+( check| -file)?$| out/five.json | -follow |^defects |^explore |^kafka (test|play|steer|check)\b`)
+	parsed := regexp.MustCompile(`^[\w-]+( check| -file)?$| -follow |^defects |^explore |^kafka (test|play|steer|check)\b`)
 	const (
 		run      = "traces/recorded/seed-19"
 		kafkaLog = "traces/kafkalog/testdata/initial-election.log.zst"
 	)
 	samples := strings.NewReplacer("-o DIR RUN", "-o out/shrunk "+run, "-o DIR FILE...", "-o out/imported "+kafkaLog,
 		"FILE…", kafkaLog, "lines FILE", "lines "+run+"/node-1.ndjson.zst", "FILE", run+"/history.ndjson.zst",
-		"DIR", run, "out/run", run, "out/lost", run, "out/million", run, " ID", " KAFKA-10533", "NAME", "commit",
+		"DIR", run, "out/run", run, "out/million", run, " ID", " KAFKA-10533", "NAME", "commit",
 		"host1 host2 host3.tar.gz", "traces/recorded/real-20", "check example", "check "+run)
 	metadata, err := os.ReadFile("traces/metadatalog/testdata/KAFKA-13173.log")
 	require.NoError(t, err)

@@ -26,7 +26,7 @@ var findings = map[string]string{
 	"-drop-guard BecomeLeader.HasMajority": "counterexample to ElectionSafety",
 	"-mutate KAFKA-12619":                  "counterexample to CommittedStable",
 	"quorate doctor ":                      "Cause: node 3 has a different cluster id",
-	"trace check out/lost":                 "cannot result from a crash",
+	"trace check traces/rejected/":         "cannot result from a crash",
 }
 
 // printedCommands returns the distinct commands of the pages that a new user reads first, in order.
