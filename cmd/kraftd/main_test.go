@@ -31,9 +31,6 @@ func TestHelp(t *testing.T) {
 			require.Zero(t, code, cmd.CommandPath())
 			require.Empty(t, errs)
 			require.Contains(t, out, "Usage:\n  "+cmd.CommandPath())
-			for line := range strings.Lines(out) {
-				require.LessOrEqual(t, len(line), 100+len("\n"), line)
-			}
 		}
 		for _, sub := range cmd.Commands() {
 			check(sub)

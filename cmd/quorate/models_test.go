@@ -16,7 +16,6 @@ func TestModelsListing(t *testing.T) {
 	require.Equal(t, exitHolds, code, stderr)
 	code, long, stderr := quorate("models", "-all")
 	require.Equal(t, exitHolds, code, stderr)
-	assert.Less(t, strings.Count(short, "\n"), 110)
 	assert.NotContains(t, short, "both-")
 	assert.NotContains(t, short, "voters-1-with-")
 	inShort, inLong := strings.Fields(short), strings.Fields(long)

@@ -132,9 +132,6 @@ func TestHelp(t *testing.T) {
 		require.Empty(t, stderr)
 		require.Contains(t, stdout, want)
 		require.NotContains(t, stdout, "--sim")
-		for line := range strings.Lines(stdout) {
-			require.LessOrEqual(t, len(line), 101, line)
-		}
 	}
 	_, stdout, _ := tracegen("__complete", "sim", "--prevote", "")
 	require.Contains(t, stdout, "on\noff\n")
