@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/spec/kraft"
 )
 
@@ -22,6 +23,7 @@ var withoutEvents = []string{"Crash", "LoseDisk", "LoseRecords", "AbandonSnapsho
 // The implementation records each action under its name in the specification, and records every action that a
 // replica takes on its own.
 func TestActionNames(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge) // it reads private names of the core
 	files, err := filepath.Glob("../impl/core/*.go")
 	require.NoError(t, err)
 	var recorded []string

@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces"
 )
@@ -59,6 +60,7 @@ func actionRows(t *testing.T) (rows string) {
 }
 
 func TestReadmeListsTheActions(t *testing.T) {
+	testlevel.RequireUnlessSet(t, testlevel.Merge, "update-readme") // it reads comments of the specification
 	const header = "| action | meaning | requires |\n|---|---|---|\n"
 	before, rest, found := strings.Cut(readme(t), header)
 	require.True(t, found)

@@ -18,6 +18,7 @@ import (
 
 	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/internal/shared/overlay"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 const small = `package p
@@ -97,6 +98,7 @@ func TestOperators(t *testing.T) {
 
 // The step hook can be inserted into the file through which all modules except KRaft emit their steps.
 func TestWatchedSteps(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge) // it reads the source of another package
 	files := overlay.Files{}
 	require.NoError(t, addStepHook(files, "../.."))
 	_, err := parser.ParseFile(token.NewFileSet(), stepsFile, files[stepsFile], 0)

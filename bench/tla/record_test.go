@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/checker"
 	checked "github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/spec"
 	"github.com/quorate/quorate/spec/leadership"
 )
@@ -32,6 +33,7 @@ func explore(t *testing.T, name, mutation string, properties ...string) *checker
 
 // The TLA+ modules are unchanged since TLC's recorded run, and the Go specification matches the recorded counts.
 func TestRecord(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge) // after a change of the protocol, it passes only once TLC has run
 	r, err := readRecord(modules)
 	require.NoError(t, err)
 	hash, err := r.hash(modules)

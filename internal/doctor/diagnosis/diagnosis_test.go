@@ -13,6 +13,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // harmless matches the commands that only read, or that print a plan. Extend it only with such commands.
@@ -43,8 +45,6 @@ func isHarmless(command string) bool {
 	return true
 }
 
-// TestAdviceChangesNothing checks the table, and the source of every package that words the doctor's advice: each
-// command that is assigned to a finding, and each command in backticks.
 func TestAdviceChangesNothing(t *testing.T) {
 	for _, bad := range []string{"chown -R USER DIR", "ls DIR && rm -r DIR", "grep x CONFIG > CONFIG", "ls $(rm x)", "kraftd recover -config CONFIG -dry-run=false", "$EDITOR CONFIG"} {
 		require.False(t, isHarmless(bad), bad)
@@ -52,6 +52,15 @@ func TestAdviceChangesNothing(t *testing.T) {
 	for _, e := range table {
 		assert.True(t, e.cause == Transient || isHarmless(e.command), "%s: %s", e.cause, e.command)
 	}
+	var onPartition Finding
+	onPartition.AdviseOnPartition()
+	assert.True(t, isHarmless(onPartition.Command), onPartition.Command)
+}
+
+// TestAdviceInTheSourceChangesNothing checks every package that words the doctor's advice: each command that is assigned
+// to a finding, and each command in backticks.
+func TestAdviceInTheSourceChangesNothing(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge) // it reads the source of other packages
 	quoted, assigned := 0, 0
 	inBackticks := regexp.MustCompile("`([^` ]+ [^`]*)`")
 	for _, dir := range []string{".", "../../../internal/doctor", "../../../traces/kafkalog", "../../../traces/metadatalog"} {

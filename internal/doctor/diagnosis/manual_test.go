@@ -12,6 +12,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // reference matches a page of the manual, and the title of a section before or after it.
@@ -19,6 +21,7 @@ var reference = regexp.MustCompile(`(?:"([^"]+)" (?:in|of) )?(docs/[\w/-]+\.md)(
 
 // TestReferencesToTheManual follows those in the doctor's own texts, and in the messages of kraftd that it quotes.
 func TestReferencesToTheManual(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge) // it reads the source of other packages
 	const root = "../../../"
 	pages, sections := 0, 0
 	for _, dir := range []string{
