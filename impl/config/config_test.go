@@ -46,6 +46,13 @@ func TestDefaults(t *testing.T) {
 	assert.False(t, c.IsSet("metadata.log.dir"))
 }
 
+// Kafka has no limit by default, so ours must admit a large cluster. A broker needs up to five connections.
+func TestDefaultLimitOfConnections(t *testing.T) {
+	c, err := Parse("f", []byte(minimal))
+	require.NoError(t, err)
+	assert.Equal(t, 8192, c.MaxConnections)
+}
+
 func TestAllKeys(t *testing.T) {
 	c, err := Parse("f", []byte(`
 node.id = 2

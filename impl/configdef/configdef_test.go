@@ -37,6 +37,13 @@ func TestSensitive(t *testing.T) {
 	}
 }
 
+// A broker removes duplicates from the lists of a topic, but fails on those in its own.
+func TestDuplicatesInLists(t *testing.T) {
+	require.Empty(t, Wrong(Broker, "log.cleanup.policy", "compact,delete"))
+	require.Contains(t, Wrong(Broker, "log.cleanup.policy", "delete,compact,delete"), "want a list without duplicates")
+	require.Empty(t, Wrong(Topic, "cleanup.policy", "delete,compact,delete"))
+}
+
 func TestStoredThrottledReplicas(t *testing.T) {
 	const name = "leader.replication.throttled.replicas"
 	for value, want := range map[string]string{

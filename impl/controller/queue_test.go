@@ -42,6 +42,8 @@ func TestSlowDecision(t *testing.T) {
 		require.False(t, k.send(kmsg.BrokerHeartbeatRequest{BrokerID: 3, WantShutdown: true}).ShouldShutdown)
 		k.occupy(time.Minute)
 		began := time.Now()
+		require.False(t, k.send(kmsg.BrokerHeartbeatRequest{BrokerID: 1}).IsFenced)
+		require.Zero(t, time.Since(began), "the heartbeat has waited") // under the lock below, it would hang instead
 		for range 59 {
 			time.Sleep(time.Second)
 			k.c.mu.Lock()

@@ -315,6 +315,30 @@ func TestFollowerAppliesAndRevertsVoterSets(t *testing.T) {
 	require.Zero(t, g.r.self)
 }
 
+// A recovery may replace all voters at once. Its batch begins an epoch, and restates kraft.version before the voters.
+func TestFollowerTakesTheVotersOfARecovery(t *testing.T) {
+	g := newDynamicRig(t, 1, 2, 3)
+	g.follow(4)
+	receive := func(controls ...ControlRecord) {
+		base, count := g.state().LogEnd, int64(len(controls))
+		batch := BatchInfo{Base: base, End: base + Offset(count), Epoch: 3, Control: true, Count: count, Size: 9, Controls: controls}
+		g.answer(g.request(2, Fetch), Message{Epoch: 4, Leader: 2, Offset: base, Records: make([]byte, 9), Batches: []BatchInfo{batch}})
+	}
+	voters := func(set ...Voter) ControlRecord { return ControlRecord{Kind: KRaftVotersRecord, Voters: set} }
+	leaderChange, version := ControlRecord{Kind: LeaderChangeRecord}, ControlRecord{Kind: KRaftVersionRecord}
+	original, recovered := voters(testVoter(1, 1), testVoter(2, 1), testVoter(3, 1)), voters(testVoter(2, 1))
+	receive(leaderChange, version, original)
+	g.flush()
+
+	receive(leaderChange, version, recovered)
+	require.Equal(t, recovered.Voters, g.r.VoterSet().Voters)
+	require.Equal(t, Offset(6), g.state().LogEnd)
+	g.flush()
+
+	receive(leaderChange, original)
+	require.Equal(t, recovered.Voters, g.r.VoterSet().Voters, "without kraft.version, the batch is not a recovery's")
+}
+
 func TestVoterHistory(t *testing.T) {
 	h := voterHistory{static: &VoterSet{Offset: StaticVoters}}
 	h.add(ZeroCheckpoint, []Voter{testVoter(1, 1)})

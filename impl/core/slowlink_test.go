@@ -29,6 +29,19 @@ func TestFollowerWaitsForAResponseThatIsArriving(t *testing.T) {
 	require.Equal(t, Prospective, g.state().Role, "a leader that has resigned is not waited for")
 }
 
+func TestFollowerWaitsForASnapshotChunkThatIsArriving(t *testing.T) {
+	g := fetching(t, SnapshotID{30, 4})
+	request := g.request(2, FetchSnapshot)
+	for range 20 {
+		g.tick(g.now + 1500)
+		g.step(Input{Kind: InputResponseArriving, Peer: request.Peer, Correlation: request.Correlation})
+	}
+	require.Equal(t, Follower, g.state().Role)
+	require.Equal(t, request.Correlation, g.r.peer(2).correlation, "the request was not repeated")
+	g.tick(g.now + 2000)
+	require.Equal(t, Prospective, g.state().Role, "the bytes have stopped")
+}
+
 func TestLeaderWaitsForAVoterThatIsReceiving(t *testing.T) {
 	// leads returns how long the leader lasts after one fetch, if the voter answers BeginQuorumEpoch.
 	leads := func(inTransit int64, answers bool) Ticks {
