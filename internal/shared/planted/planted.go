@@ -23,16 +23,10 @@ import (
 // Fault is a planted fault or an undone fix.
 type Fault struct {
 	Name, Subject, What string
-	// Commit is that of an undone fix.
-	Commit string
-	// Programs is the value of -programs with which tracegen finds the fault.
-	Programs string
 	// Missed is the reason why the check does not find the fault, or empty.
 	Missed string
 	// Edits are applied in order. Old must occur exactly once in File, which is a path in the main module.
 	Edits []struct{ File, Old, New string }
-	// FirstSeed is where the search for a failing run begins, if the fault shows in few.
-	FirstSeed int
 }
 
 // Read returns the faults of a list.
