@@ -103,7 +103,7 @@ func (p *Program) summarizeModules(w io.Writer) error {
 		}
 		fmt.Fprintln(&b, strings.TrimSuffix(m.Name+": "+m.Doc, ": "))
 		row := func(label string, words []string) {
-			for _, line := range report.Fold(strings.Join(words, " "), 100) {
+			for _, line := range report.Fold(strings.Join(words, " "), 90) {
 				fmt.Fprintf(&b, "  %-6s  %s\n", label, strings.ReplaceAll(line, joiner, " "))
 				label = ""
 			}
