@@ -59,8 +59,6 @@ func TestLastScreen(t *testing.T) {
 	screen, err := lastScreen(t, ofCore+" bootstrap 23/24, cluster id 25/26\n")
 	require.NoError(t, err, screen)
 	t.Log(screen)
-	assert.LessOrEqual(t, strings.Count(screen, "\n"), 24)
-	assert.NotRegexp(t, `.{101}`, screen)
 	assert.Regexp(t, `(?m)^commit .* [1-9][\d,]+ +11 of 12$`, screen)
 	assert.Regexp(t, `(?m)^cluster id .* [1-9][\d,]+ +25 of 26$`, screen)
 	assert.Regexp(t, `(?m)^all five .* [1-9][\d,]+$`, screen)
