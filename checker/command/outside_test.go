@@ -10,11 +10,14 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // TestOutside builds the program of docs/low-level-api.md as a separate Go module, with a main function that has all
 // commands, and runs those commands.
 func TestOutside(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge) // it edits the source of another package
 	if testing.Short() {
 		t.Skip("slow with the race detector")
 	}

@@ -10,6 +10,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 var (
@@ -20,6 +22,7 @@ var (
 // TestConcernGuardsAreListed compares the guards that a concern lists with the guards that the source of its
 // actions requires.
 func TestConcernGuardsAreListed(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge) // it reads the source of other packages
 	for _, c := range listed {
 		t.Run(c.Name, func(t *testing.T) {
 			files, err := filepath.Glob(filepath.Join("..", c.Name, "*.go"))

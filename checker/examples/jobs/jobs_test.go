@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/checker/model/modeltest"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // service is the implementation under test.
@@ -52,6 +53,7 @@ func TestLog(t *testing.T) {
 }
 
 func TestGuideShowsThisPackage(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge) // it reads the source of other packages
 	read := func(name string) string {
 		b, err := os.ReadFile(name)
 		require.NoError(t, err)

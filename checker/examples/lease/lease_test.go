@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/examples/lease"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 func TestFencing(t *testing.T) {
@@ -32,6 +33,7 @@ func TestFencing(t *testing.T) {
 
 // TestDocument checks that the code quoted in docs/low-level-api.md matches this package.
 func TestDocument(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge) // it reads the source of another package
 	text, err := os.ReadFile("../../../docs/low-level-api.md")
 	require.NoError(t, err)
 	source := ""
