@@ -121,10 +121,11 @@ func TestCanWinAgreesWithTheProof(t *testing.T) {
 			compared[k]++
 		}
 	}
-	for number := range testlevel.Pick[uint64](100, 100, 1000) {
+	const kinds, mostWalks = 8, 5000 // few walks have both a floor and a new directory
+	for number := uint64(0); number < testlevel.Pick[uint64](100, 100, 1000) || len(compared) < kinds && number < mostWalks; number++ {
 		sampleWalk(t, number, compare)
 	}
-	assert.Len(t, compared, 8, "some kind of state was never compared")
+	assert.Len(t, compared, kinds, "some kind of state was never compared")
 	t.Logf("%+v", compared)
 }
 
