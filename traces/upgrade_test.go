@@ -60,12 +60,18 @@ func TestSimulatedUpgrades(t *testing.T) {
 // An upgrade that omits a voter is rejected, and a run that began with a dynamic quorum is not mistaken for an
 // upgrade.
 func TestWrongUpgrades(t *testing.T) {
-	cfg := sim.Config{Seed: 1, Voters: 3, Members: true, BeginsStatic: true, NoFaults: true, Duration: 3_000_000}
-	byNode, run := recordEvents(t, cfg)
-	for _, events := range byNode {
-		if i := slices.IndexFunc(events, func(e event.Event) bool { return e.Action == "UpgradeKRaftVersion" }); i >= 0 {
-			set := &events[i].Log.Appended[1].Voters
-			*set = (*set)[:2]
+	cfg := sim.Config{Voters: 3, Members: true, BeginsStatic: true, NoFaults: true, Duration: 3_000_000}
+	var byNode map[int32][]event.Event
+	var run *traces.Run
+	for isUpgraded := false; !isUpgraded; { // a run may end before its upgrade
+		cfg.Seed++
+		require.Less(t, cfg.Seed, uint64(100), "no run has an upgrade")
+		byNode, run = recordEvents(t, cfg)
+		for _, events := range byNode {
+			if i := slices.IndexFunc(events, func(e event.Event) bool { return e.Action == "UpgradeKRaftVersion" }); i >= 0 {
+				set := &events[i].Log.Appended[1].Voters
+				*set, isUpgraded = (*set)[:2], true
+			}
 		}
 	}
 	res, err := traces.Validate(inputsByNode(byNode), traces.Options{Run: run})

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"errors"
 	"testing"
 
@@ -21,7 +22,8 @@ type lossy struct {
 
 func newLossy(t *testing.T, voters int) *lossy {
 	l := &lossy{t: t}
-	c, err := newCluster(Config{Seed: 7, Voters: voters, Observers: 3 - voters, Clients: 1, PreVote: On, NoFaults: true,
+	observers := cmp.Or(3-voters, -1) // with 0, the seed would choose
+	c, err := newCluster(Config{Seed: 7, Voters: voters, Observers: observers, Clients: 1, PreVote: On, NoFaults: true,
 		onViolation: func(err error) error {
 			if l.broken == nil {
 				return err

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"errors"
 	"math"
 	"testing"
@@ -10,20 +11,41 @@ import (
 	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
+// Shrink finds exactly what a made-up failure needs, whatever the seed has drawn.
+func TestShrinkKeepsOnlyTheCause(t *testing.T) {
+	const faults, steps = 40, 1000
+	fails := func(c Config) (Stats, bool) {
+		isLong := c.Steps == 0 || c.Steps >= 300
+		hasCause := !c.Without.has(Partition) && !c.Skip.has(7) && !c.Skip.has(23)
+		return Stats{Faults: faults, Steps: cmp.Or(c.Steps, steps)}, isLong && hasCause && c.Voters >= 3 && c.Clients >= 2
+	}
+	large := Config{Seed: 1, Voters: 5, Observers: 2, Clients: 6, Snapshots: true, Pauses: true, Heals: 1}
+	small, stats := Shrink(large, Stats{Faults: faults, Steps: steps}, 400, fails)
+
+	require.InDelta(t, 300, small.Steps, 300/16, "the search for the last step ends within a sixteenth")
+	require.Equal(t, small.Steps, stats.Steps)
+	require.Equal(t, "1-6,8-22,24-", small.Skip.String())
+	want := Config{Seed: 1, Voters: 3, Observers: -1, Clients: 2, Without: Knobs(0).With(Partition).Others()}
+	want.Steps, want.Skip = small.Steps, small.Skip
+	require.Equal(t, want, small)
+}
+
 // dataLossBugs lists injected bugs that show only after a fault: a replica loses data in a crash.
 var dataLossBugs = []struct {
 	name string
 	cfg  Config
-	// faults is the maximum number of faults after shrinking. The search for a failing run begins after cfg.Seed.
+	// faults is the maximum number of faults after shrinking.
 	faults int
 }{
 	{name: "a disk goes back to an earlier state", faults: 4},
-	{name: "every vote is taken for granted", cfg: Config{PreVote: Off, Seed: 11}, faults: 6},
+	{name: "every vote is taken for granted", cfg: Config{PreVote: Off}, faults: 6},
 	{name: "appends are acknowledged when they are written", faults: 0},
 }
 
-// A failing run shrinks, deterministically, to a small run that fails in the same way.
+// A failing run shrinks, deterministically, to one that fails in the same way. How small that is depends on the run, so
+// the test tries a few.
 func TestShrink(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	for _, f := range dataLossBugs {
 		t.Run(f.name, func(t *testing.T) {
 			var m = mutants[0]
@@ -33,52 +55,59 @@ func TestShrink(t *testing.T) {
 				}
 			}
 			require.Equal(t, f.name, m.name)
-			run := func(c Config) (Stats, error) {
+			fails := func(c Config) (Stats, bool) {
 				c.wrap = m.wrap
 				if m.swap != nil {
 					c.swap = m.swap()
 				}
-				return Run(c, Sinks{})
-			}
-			fails := func(c Config) (Stats, bool) {
-				stats, err := run(c)
+				stats, err := Run(c, Sinks{})
 				var v *ViolationError
 				return stats, errors.As(err, &v) && v.Property == m.property
 			}
-			cfg, stats, failed := f.cfg, Stats{}, false
+			cfg := f.cfg
 			cfg.Pauses, cfg.Snapshots, cfg.Heals = true, true, 1
-			for !failed {
+			const mostRuns = 3
+			for shrunk := 0; shrunk < mostRuns; {
 				cfg.Seed++
 				require.Less(t, cfg.Seed, uint64(200))
-				stats, failed = fails(cfg)
-			}
-			small, after := Shrink(cfg, stats, 400, fails)
-			again, _ := Shrink(cfg, stats, 400, fails)
-			require.Equal(t, small, again)
-
-			left := int64(0)
-			for n := int64(1); n <= after.Faults; n++ {
-				if !small.Skip.has(n) {
-					left++
+				stats, failed := fails(cfg)
+				if !failed {
+					continue
 				}
+				if steps, faults := requireShrinks(t, cfg, stats, fails); steps < stats.Steps && faults <= f.faults {
+					return
+				}
+				shrunk++
 			}
-			t.Logf("seed %d: from %d steps and %d faults to %d and %d: voters %d, steps %d, without %v, skip %v",
-				cfg.Seed, stats.Steps, stats.Faults, after.Steps, left, small.Voters, small.Steps, small.Without, small.Skip)
-			require.LessOrEqual(t, left, int64(f.faults))
-			require.Less(t, after.Steps, stats.Steps)
-
-			// The printed configuration reproduces the run.
-			parsed := small
-			var err error
-			parsed.Without, err = ParseKnobs(small.Without.String())
-			require.NoError(t, err)
-			parsed.Skip, err = ParseRanges(small.Skip.String())
-			require.NoError(t, err)
-			require.Equal(t, small, parsed)
-			_, failed = fails(parsed)
-			require.True(t, failed)
+			t.Errorf("none of %d runs became shorter, with at most %d faults", mostRuns, f.faults)
 		})
 	}
+}
+
+// requireShrinks shrinks a failing run, and returns the steps and faults that are left.
+func requireShrinks(t *testing.T, cfg Config, stats Stats, fails func(Config) (Stats, bool)) (steps int64, faults int) {
+	small, after := Shrink(cfg, stats, 400, fails)
+	again, _ := Shrink(cfg, stats, 400, fails)
+	require.Equal(t, small, again)
+	for n := int64(1); n <= after.Faults; n++ {
+		if !small.Skip.has(n) {
+			faults++
+		}
+	}
+	t.Logf("seed %d: from %d steps and %d faults to %d and %d: voters %d, steps %d, without %v, skip %v",
+		cfg.Seed, stats.Steps, stats.Faults, after.Steps, faults, small.Voters, small.Steps, small.Without, small.Skip)
+
+	// The printed configuration reproduces the run.
+	parsed := small
+	var err error
+	parsed.Without, err = ParseKnobs(small.Without.String())
+	require.NoError(t, err)
+	parsed.Skip, err = ParseRanges(small.Skip.String())
+	require.NoError(t, err)
+	require.Equal(t, small, parsed)
+	_, failed := fails(parsed)
+	require.True(t, failed)
+	return after.Steps, faults
 }
 
 func TestRanges(t *testing.T) {

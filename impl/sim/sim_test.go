@@ -239,9 +239,11 @@ func TestSetups(t *testing.T) {
 
 // The step limit ends the fault phase.
 func TestSteps(t *testing.T) {
-	all, err := Run(Config{Seed: 3}, Sinks{})
+	cfg := Config{Seed: 3, Voters: 3, Duration: 120_000_000} // much longer than the recovery that ends each run
+	all, err := Run(cfg, Sinks{})
 	require.NoError(t, err)
-	some, err := Run(Config{Seed: 3, Steps: 200}, Sinks{})
+	cfg.Steps = 200
+	some, err := Run(cfg, Sinks{})
 	require.NoError(t, err)
 	require.Less(t, some.Steps, all.Steps/2)
 	require.Greater(t, some.Steps, int64(200))

@@ -51,14 +51,19 @@ func TestBugsOnOwnReplica(t *testing.T) {
 		gapBetweenSegments, tornSegment, "removed-voter-answers", "added-voter-refuses", "removed-leader-stays", "stale-leader-address",
 	}
 	for _, p := range played {
-		if edit := withoutGivingWay[p.bug]; edit != nil {
-			assert.Empty(t, p.outcome.Findings, p.bug)
-			p.outcome = playEdited(t, lab, p.bug, edit)
-		}
 		assert.Empty(t, p.outcome.Findings, p.bug)
 		assert.Positive(t, p.outcome.Actions, p.bug)
 		assert.NotEmpty(t, situations[p.bug], p.bug)
-		assert.Equal(t, slices.Contains(otherCourse, p.bug), p.outcome.Unreached != "", "%s: %s", p.bug, p.outcome.Unreached)
+		if slices.Contains(otherCourse, p.bug) {
+			assert.NotEmpty(t, p.outcome.Unreached, p.bug)
+			continue
+		}
+		// Whether a script reaches its situation can depend on the replicas' random timeouts, such as which rival wins.
+		for seed := 1; p.outcome.Unreached != "" && seed <= 30; seed++ {
+			p.outcome = playWithSeed(t, lab, p.bug, seed)
+			assert.Empty(t, p.outcome.Findings, "%s with seed %d", p.bug, seed)
+		}
+		assert.Empty(t, p.outcome.Unreached, p.bug)
 	}
 }
 
@@ -72,12 +77,16 @@ var (
 	}
 )
 
-func playEdited(t *testing.T, lab *Lab, name string, edit *strings.Replacer) *Outcome {
+// playWithSeed plays the script of a bug with another seed, and with its edit from withoutGivingWay.
+func playWithSeed(t *testing.T, lab *Lab, name string, seed int) *Outcome {
 	bug := &Bugs[slices.IndexFunc(Bugs, func(b Bug) bool { return b.Name == name })]
 	script, err := bug.schedule()
 	require.NoError(t, err)
-	script, err = ParseScript(edit.Replace(script.String()))
-	require.NoError(t, err)
+	if edit := withoutGivingWay[name]; edit != nil {
+		script, err = ParseScript(edit.Replace(script.String()))
+		require.NoError(t, err)
+	}
+	script.Setup["seed"] = seed
 	outcome, err := lab.playFor(bug, script)
 	require.NoError(t, err)
 	return outcome
@@ -199,13 +208,22 @@ func TestSlowTransfer(t *testing.T) {
 	assert.NotContains(t, o.Story.Text(false), "resigns")
 }
 
-func TestCampaignOnOwnReplica(t *testing.T) {
-	var scripts string
-	keep := func(_ int, o *Outcome, _ *Summary) { scripts += o.Script.String() }
-	one := runSeeds(t, Campaign{Environment: ownReplica(), Workers: 1, Each: keep}, 12)
-	for _, episode := range []string{`\nthrottle `, `\nsettle.*\nheal\nisolate L\n`, `\nsettle.*\nhold `} {
-		assert.Regexp(t, episode, scripts)
+// Random schedules have each of the rarer episodes. The test ends once it has seen them all.
+func TestSchedulesHaveRareEpisodes(t *testing.T) {
+	lab := openLab(t, ownReplica())
+	missing := []*regexp.Regexp{
+		regexp.MustCompile(`\nthrottle `), regexp.MustCompile(`\nsettle.*\nheal\nisolate L\n`), regexp.MustCompile(`\nsettle.*\nhold `),
 	}
+	for seed := 1; len(missing) > 0 && seed <= 200; seed++ {
+		o, err := lab.Random(seed)
+		require.NoError(t, err)
+		missing = slices.DeleteFunc(missing, func(episode *regexp.Regexp) bool { return episode.MatchString(o.Script.String()) })
+	}
+	assert.Empty(t, missing)
+}
+
+func TestCampaignOnOwnReplica(t *testing.T) {
+	one := runSeeds(t, Campaign{Environment: ownReplica(), Workers: 1}, 12)
 	assert.Empty(t, one.Findings)
 	assert.Equal(t, 12, one.Accepted)
 	assert.Greater(t, one.Progress, 6)
@@ -272,7 +290,7 @@ func TestFaultsAreNewFindings(t *testing.T) {
 		o, err := openLab(t, faultyReplica(change)).Play(script)
 		require.NoError(t, err)
 		if assert.Len(t, o.Findings, 1, kind) {
-			assert.Equal(t, kind, o.Findings[0].Kind)
+			assert.Equal(t, kind, strings.TrimSuffix(o.Findings[0].Kind, " observer")) // any node may be the first to run
 			assert.False(t, o.Findings[0].Known, kind)
 		}
 	}

@@ -2,7 +2,6 @@ package outages
 
 import (
 	"cmp"
-	"math/rand/v2"
 	"slices"
 	"strings"
 
@@ -75,14 +74,11 @@ func graphsOfThree() (graphs []graph) {
 	return graphs
 }
 
-// graphOfFive draws three of five voters that reach each other. Each other link fails with a probability of one half.
-func graphOfFive(seed uint64) (g graph) {
-	random := rand.New(rand.NewPCG(seed, 5))
-	majority := random.Perm(5)[:3]
-	for _, l := range allLinks(5) {
-		if (graph{l}).joins(majority...) && random.IntN(2) == 0 {
-			g = append(g, l)
-		}
-	}
-	return g
+// graphsOfFive is a random sample. In each graph, three of five voters reach each other, and each other link had a
+// probability of one half to fail.
+var graphsOfFive = []string{
+	"AL,AC,BA,DA,DB,DC", "LA,LB,AL,AC,AD,BL,CA,CB,DB", "LA,LB,AL,BA,BC,BD,CL,CB",
+	"LA,LB,LC,AD,BA,CA,DL", "LA,LD,AL,AC,BA", "LA,LD,AL,AD,CD,DL,DA",
+	"LB,LD,BL,BC,DL,DB", "LC,LD,AC,BD,CA,CB,CD,DB,DC", "LD,AL,AB,AD,BA,BD,DC",
+	"LD,AL,BL,CL,CD,DL,DA", "LD,AL,BL,DL,DA", "LD,AL,CD,DL,DA,DC",
 }

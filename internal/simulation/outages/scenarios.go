@@ -75,13 +75,12 @@ func (t *table) addFaultsOfNodes() {
 }
 
 func (t *table) addGraphs() {
-	const samples = 12
 	for name, filter := range map[string]simhost.Filter{"drop": simhost.Drop, "refuse": simhost.Refuse} {
 		for _, g := range graphsOfThree() {
 			t.add(fmt.Sprintf("*/3/near/%s-%v", name, g), atLeader(g.fault(filter)), mustRecover)
 		}
-		for seed := range uint64(samples) {
-			g := graphOfFive(seed)
+		for _, text := range graphsOfFive {
+			g := parseGraph(text)
 			t.add(fmt.Sprintf("*/5/near/%s-%v", name, g), atLeader(g.fault(filter)), mustRecover)
 		}
 		// In these graphs, one or two voters can win elections although no majority can fetch from them.

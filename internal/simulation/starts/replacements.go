@@ -79,7 +79,7 @@ func RetireVoter(seed uint64) *Replacement {
 		delete(n.settings, traceKey)
 		n.setBroker()
 		n.start()
-		for range 20 {
+		for range 150 { // so that the events before the removal are a small part of the run
 			r.writeSome()
 		}
 		r.write()
