@@ -22,6 +22,9 @@ import (
 // the source, so any edit can make one stale. That is why this test is not quick, and why no other applies them all.
 func TestNoFaultIsStale(t *testing.T) {
 	testlevel.Require(t, testlevel.Merge)
+	if testing.Short() {
+		t.Skip("slow with the race detector")
+	}
 	root := root(t)
 	packages, err := typecheck.Load(root, "./impl/...", "./spec/...", "./internal/shared/host")
 	require.NoError(t, err)
