@@ -80,7 +80,7 @@ func requireMessages(r *Result, err error) (*Result, error) {
 		return r, err
 	}
 	for _, b := range r.Bounds {
-		if b.Kind == "in flight" && b.Limit == 0 && b.States > 0 {
+		if b.Kind == "in flight" && b.Limit == 0 && b.Reached() {
 			r.Status, r.Vacuity = report.Vacuous, "no message can be sent, since Info.MaxInFlight is 0: set it to the number of messages that may be in flight"
 			return r, errors.New(r.Spec + ": " + r.Vacuity)
 		}

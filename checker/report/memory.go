@@ -25,11 +25,13 @@ type Memory struct {
 	Program uint64 `json:"program,omitempty"`
 	// Disk is the size of the files.
 	Disk uint64 `json:"disk,omitempty"`
+	// Sets is the largest size of the decision diagrams and their caches, in a search by sets.
+	Sets uint64 `json:"sets,omitempty"`
 }
 
 // Total returns the total memory use, excluding Disk.
 func (m *Memory) Total() uint64 {
-	return m.Tables + m.Filter + m.Suspects + m.Frontier + m.Parents + m.States + m.Program
+	return m.Tables + m.Filter + m.Suspects + m.Frontier + m.Parents + m.States + m.Program + m.Sets
 }
 
 // text formats the memory use, in total and per state.

@@ -45,6 +45,9 @@ const (
 	// DepthFirst follows each behaviour to its end before backtracking. It uses one worker and needs no queue. A
 	// counterexample is the current stack, which is rarely the shortest.
 	DepthFirst Order = "depth first"
+	// BySets is the order of a result whose model sets contract.Info.Sets. It cannot be requested as an option. Such a
+	// search is exact, but knows neither levels nor numbers of steps, and its counterexamples need not be shortest.
+	BySets Order = "sets"
 )
 
 // Result is the result of a run. Unless Partial is set, all counts except time and memory are independent of the
@@ -87,7 +90,8 @@ type Result struct {
 	Partial bool `json:"partial,omitempty"`
 
 	// Order is the search order. Only a breadth-first search has levels and shortest counterexamples. For other
-	// orders, Depth is the length of the longest behaviour that was followed.
+	// orders, Depth is the length of the longest behaviour that was followed. With BySets, Generated, Depth and Widest
+	// are unknown, and 0.
 	Order Order `json:"order,omitempty"`
 
 	// Distinct counts states, Generated the enabled steps that were taken from
@@ -114,8 +118,8 @@ type Result struct {
 	// lie beyond a bound.
 	Stuck   uint64 `json:"stuck"`
 	Stopped uint64 `json:"stopped"`
-	// StuckTrace is a shortest path to a stuck state. It is set only by a breadth-first search that found no
-	// violation.
+	// StuckTrace is a path to a stuck state, if the search found no violation. A breadth-first search sets a shortest
+	// one, a search by sets any, and the others none.
 	StuckTrace []TraceStep `json:"stuck_trace,omitempty"`
 	// MayEnd is set for a specification that has its own property for deadlocks. Text then omits StuckTrace.
 	MayEnd bool `json:"-"`
@@ -153,6 +157,17 @@ type Result struct {
 	// was started or resumed.
 	Ranks     int    `json:"ranks,omitempty"`
 	BytesSent uint64 `json:"bytes_sent,omitempty"`
+
+	// Samples describes how the result of a search by sets was tested, if it holds.
+	Samples *Samples `json:"samples,omitempty"`
+}
+
+// Samples counts the states with which the ordinary engine has tested a search by sets.
+type Samples struct {
+	// Walked states lay on random walks, and were all in the sets.
+	Walked int `json:"walked"`
+	// Drawn states came from the sets. They satisfied the invariants, and their successors were in the sets.
+	Drawn int `json:"drawn"`
 }
 
 // ActionCount records how often an action was taken: as a step of its own, and within steps that perform an
@@ -161,6 +176,9 @@ type ActionCount struct {
 	Name   string `json:"name"`
 	Fired  uint64 `json:"fired"`
 	Within uint64 `json:"within,omitempty"`
+	// Uncounted is set by a search that knows only whether the action Occurs. See [ActionCount.Taken].
+	Uncounted bool `json:"uncounted,omitempty"`
+	Occurs    bool `json:"occurs,omitempty"`
 }
 
 // BoundCount counts the states in which a bound of the model disabled a step or, for a budget, in which it was used
@@ -170,6 +188,9 @@ type BoundCount struct {
 	Kind   string `json:"kind"` // "bound", "budget", "in flight"
 	Limit  int    `json:"limit,omitempty"`
 	States uint64 `json:"states"`
+	// Uncounted is set by a search that knows only whether such a state Occurs. See [BoundCount.Reached].
+	Uncounted bool `json:"uncounted,omitempty"`
+	Occurs    bool `json:"occurs,omitempty"`
 }
 
 // PropertyResult is the verdict on one property.

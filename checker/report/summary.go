@@ -39,13 +39,13 @@ func (r *Result) WriteSummary(w io.Writer) error {
 		}
 	}
 	for _, a := range r.Actions {
-		if a.Fired+a.Within > 0 {
+		if a.Taken() {
 			taken++
 		}
 	}
 	for _, b := range r.Bounds {
 		switch {
-		case b.States == 0:
+		case !b.Reached():
 		case b.Kind == "bound":
 			bounds = append(bounds, b.Name)
 		case b.Kind == "budget":

@@ -106,7 +106,7 @@ func (p *Printer) Assumptions(items []string) {
 
 func (r *Result) reason() string {
 	switch {
-	case r.Partial && r.Order != DepthFirst:
+	case r.Partial && r.Order == BreadthFirst:
 		return fmt.Sprintf(" (%s, within level %d)", r.LimitedBy, r.Depth)
 	case r.Partial || r.Status == Limit:
 		return " (" + r.LimitedBy + ")"
@@ -243,6 +243,18 @@ func StateText(fields []contract.Field) string {
 
 // totals writes the size and cost of a search.
 func (p *Printer) totals(r *Result) {
+	if r.Order == BySets {
+		p.totalsOfSets(r)
+	} else {
+		p.totalsOfStates(r)
+	}
+	p.notes(r)
+	if r.Stuck > 0 || r.Stopped > 0 {
+		p.Line("  without a step: %s stuck, %s at a bound", StatesText(r.Stuck), StatesText(r.Stopped))
+	}
+}
+
+func (p *Printer) totalsOfStates(r *Result) {
 	if r.Order == DepthFirst {
 		p.Line("  %s distinct states, %s steps, longest behaviour followed %d", Thousands(r.Distinct), Thousands(r.Generated), r.Depth-1)
 	} else {
@@ -267,15 +279,15 @@ func (p *Printer) totals(r *Result) {
 	if r.Ranks > 0 {
 		p.Line("  ranks %d, %.1f bytes sent per state", r.Ranks, float64(r.BytesSent)/float64(r.Distinct))
 	}
-	p.notes(r)
-	if r.Stuck > 0 || r.Stopped > 0 {
-		p.Line("  without a step: %s stuck, %s at a bound", Thousands(r.Stuck), Thousands(r.Stopped))
-	}
 }
 
 func (p *Printer) counts(r *Result) {
 	if p.Brief {
-		p.Line("  %s distinct states, depth %d, %.2f s", Thousands(r.Distinct), r.Depth, r.Seconds)
+		how := fmt.Sprint("depth ", r.Depth)
+		if r.Order == BySets {
+			how = "searched by sets"
+		}
+		p.Line("  %s distinct states, %s, %.2f s", StatesText(r.Distinct), how, r.Seconds)
 		p.notes(r)
 		return
 	}
@@ -291,17 +303,21 @@ func (p *Printer) counts(r *Result) {
 	properties := slices.DeleteFunc(slices.Clone(r.Properties), func(c PropertyResult) bool {
 		return brief && c.Verdict != "violated" && (len(r.Witnesses) == 0 || c.Verdict == "reached")
 	})
-	bounds := slices.DeleteFunc(slices.Clone(r.Bounds), func(b BoundCount) bool { return brief && b.States == 0 })
+	bounds := slices.DeleteFunc(slices.Clone(r.Bounds), func(b BoundCount) bool { return brief && !b.Reached() })
 	Table(p, "properties", properties, func(c PropertyResult) string {
 		return c.Name + "\t" + c.Kind + "\t" + c.verdictText() + Prefixed("\trestates ", c.Restates)
 	})
 	p.Actions("actions", "within steps", r.Actions, brief)
-	Table(p, "bounds, and the number of states that reached them", bounds, func(b BoundCount) string {
+	title := "bounds, and the number of states that reached them"
+	if r.Order == BySets {
+		title = "bounds"
+	}
+	Table(p, title, bounds, func(b BoundCount) string {
 		limit := "-"
 		if b.Kind != "bound" {
 			limit = fmt.Sprint(b.Limit)
 		}
-		return b.Name + "\t" + b.Kind + "\t" + limit + "\t" + Thousands(b.States)
+		return b.Name + "\t" + b.Kind + "\t" + limit + "\t" + b.statesText()
 	})
 }
 
@@ -309,6 +325,9 @@ func (p *Printer) counts(r *Result) {
 func (p *Printer) notes(r *Result) {
 	if r.Order == DepthFirst && len(r.Violations) > 0 {
 		p.Line("  depth first: this counterexample is rarely the shortest; run without -order dfs to get the shortest")
+	}
+	if r.Order == BySets {
+		p.notesOnSets(r)
 	}
 	if len(r.Violations) > 0 {
 		switch verdicts := r.outcomes(); {
@@ -325,8 +344,11 @@ func (p *Printer) notes(r *Result) {
 
 // Actions writes how often each action was taken, both as a step and within other steps.
 func (p *Printer) Actions(title, within string, all []ActionCount, onlyTaken bool) {
-	actions := slices.DeleteFunc(slices.Clone(all), func(a ActionCount) bool { return onlyTaken && a.Fired+a.Within == 0 })
+	actions := slices.DeleteFunc(slices.Clone(all), func(a ActionCount) bool { return onlyTaken && !a.Taken() })
 	Table(p, title, actions, func(a ActionCount) string {
+		if a.Uncounted {
+			return a.Name + "\t" + occurrence(a.Occurs, "taken")
+		}
 		row := a.Name + "\t" + Thousands(a.Fired)
 		if a.Within > 0 {
 			row += "\t" + within + " " + Thousands(a.Within)

@@ -28,7 +28,7 @@ func (r *Result) MarkUntested(info *contract.Info, reached contract.PropSet) {
 func (r *Result) takenActions() map[string]bool {
 	taken := map[string]bool{}
 	for _, a := range r.Actions {
-		taken[a.Name] = a.Fired+a.Within > 0
+		taken[a.Name] = a.Taken()
 	}
 	return taken
 }

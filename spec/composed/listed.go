@@ -69,10 +69,21 @@ var listing = module.Listing[Model, Rules]{
 		module.Switch("operator", func(m *Model) *bool { return &m.Operator }),
 		module.Switch("earlier", func(m *Model) *bool { return &m.Earlier }),
 		module.Switch("r2", func(m *Model) *bool { return &m.R2 }),
+		module.Switch("any-in-flight", func(m *Model) *bool { return &m.AnyInFlight }),
+		module.Switch("sets", func(m *Model) *bool { return &m.Sets }),
+		module.Switch("merge-flush", func(m *Model) *bool { return &m.MergeFlush }),
+		ofReplicas("stand"), ofReplicas("immediate"), ofReplicas("silent"),
 	},
 	Check: (*Model).check, Uncorrect: (*Rules).uncorrect, Superseded: superseded, Release: asReleased,
 	Swarm: &swarm,
 	New:   func(m *Model, r *Rules, _ module.Drop) module.Subject { return module.Interned(NewSystem(m, r)) },
+}
+
+// ofReplicas returns a constant of package kraft.
+func ofReplicas(name string) module.Constant[Model] {
+	c, _ := module.Named(kraft.Constants, func(c *kraft.Constant) bool { return c.Name == name })
+	get := func(m *Model) string { return c.Get(&m.Model) }
+	return module.Text(name, c.Values, get, func(m *Model, text string) error { return c.Set(&m.Model, text) })
 }
 
 // replicas returns a constant that restricts something to some replicas.

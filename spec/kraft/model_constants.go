@@ -59,6 +59,8 @@ var Constants = []Constant{
 	oneOf("unexcused", Exemptions, func(m *Model) *Exemption { return &m.Unexcused }),
 	count("lost-records", func(m *Model) *uint8 { return &m.Losses }),
 	subset("damaged", "replicas that may lose records", func(m *Model) *Set { return &m.Damaged }),
+	choice("any-in-flight", func(m *Model) *bool { return &m.AnyInFlight }),
+	choice("sets", func(m *Model) *bool { return &m.Sets }),
 }
 
 // oneOf returns a constant whose value is one of some words, or "none" for the empty one.

@@ -57,9 +57,10 @@ func (e *tuples) eachInput(t *Tuple, yield func(process int, message uint32)) {
 	for i := range e.size {
 		yield(i, 0)
 	}
-	for x := e.net; x < tupleGhost && t[x] != 0; x++ {
-		if x == e.net || t[x] != t[x-1] {
-			yield(int(e.inFlight.At(t[x]).route.Dst), t[x])
+	network := e.network(t)
+	for x, m := range network {
+		if x == 0 || m != network[x-1] {
+			yield(int(e.inFlight.At(m).route.Dst), m)
 		}
 	}
 }
@@ -74,20 +75,24 @@ type stepSends struct {
 // flight. message is the received message, or 0.
 func (e *tuples) sendBlocked(t *Tuple, message uint32, step *stepSends) (busy, full bool) {
 	conns := make([]uint16, 0, contract.MaxMessages+2)
+	inFlight := 0
 	for _, m := range e.network(t) {
 		if m == message && !step.keep {
 			message = 0 // a second copy of the message stays in flight
-		} else {
-			conns = append(conns, e.inFlight.At(m).route.Conn)
+			continue
+		}
+		route := e.inFlight.At(m).route
+		conns = append(conns, route.Conn)
+		if e.info.CountsInFlight(route) {
+			inFlight++
 		}
 	}
-	inFlight := len(conns)
 	for _, route := range step.sends {
 		if route.Conn != 0 && slices.Contains(conns, route.Conn) {
 			return true, false
 		}
 		conns = append(conns, route.Conn)
-		if !route.Immediate {
+		if !route.Immediate && e.info.CountsInFlight(route) {
 			inFlight++
 		}
 	}

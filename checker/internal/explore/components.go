@@ -91,6 +91,7 @@ type dictionary struct {
 	bits                    PropertyBits
 	samples                 systemSamples
 	propIndex               map[stepProps]uint16
+	longIndex               longIndex
 }
 
 func (s *dictionary) kinds() [numKinds]*component {

@@ -35,6 +35,9 @@ func Flat[R, M, G comparable](sys contract.System[R, M, G]) Spec[FlatState[R, M,
 	if n := len(info.Processes); n > flatProcesses {
 		panic(fmt.Errorf("%s has %d processes, but Flat supports at most %d: use Interned", info.Name, n, flatProcesses))
 	}
+	if info.AnyInFlight {
+		panic(fmt.Errorf("%s sets AnyInFlight, but Flat holds at most %d messages: use Interned", info.Name, contract.MaxMessages))
+	}
 	return &flat[R, M, G]{sys: sys, erased: erased, checks: checksOf(sys), info: info, layout: layoutsOf[R, M, G]()}
 }
 

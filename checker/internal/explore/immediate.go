@@ -67,13 +67,30 @@ func (w *tupleWorker) step(l *partialStep, i int, e *transition, inner bool) {
 		case e.out[k] == 0:
 		case e.flags&(flagImmediate<<k) == 0:
 			l.add(w.net, e.out[k], e.conn[k])
-		case l.n == len(l.pending):
-			panic(fmt.Errorf("checker: more than %d immediate messages are pending at once", len(l.pending)))
 		default:
-			l.pending[l.n] = pending{e.out[k], e.dst[k], inner}
-			l.n++
+			l.await(pending{e.out[k], e.dst[k], inner})
 		}
 	}
+	w.act(l, i, e)
+}
+
+// The limits of an exchange of immediate messages.
+var (
+	errManyPending = fmt.Errorf("checker: more than %d immediate messages are pending at once", len(partialStep{}.pending))
+	errManyInner   = fmt.Errorf("checker: one step leads to more than %d immediate messages", maxInner)
+)
+
+// await makes a message the next to be delivered.
+func (l *partialStep) await(p pending) {
+	if l.n == len(l.pending) {
+		panic(errManyPending)
+	}
+	l.pending[l.n] = p
+	l.n++
+}
+
+// act is the part of step that changes the process and the ghost.
+func (w *tupleWorker) act(l *partialStep, i int, e *transition) {
 	l.sends = e.out
 	old := l.t[i]
 	l.t[i] = e.next
@@ -106,7 +123,7 @@ func (w *tupleWorker) deliverPending(out *Sink[Tuple], d int) {
 		return
 	}
 	if d == maxInner {
-		panic(fmt.Errorf("checker: one step leads to more than %d immediate messages", maxInner))
+		panic(errManyInner)
 	}
 	p := l.pending[l.n-1]
 	dst := int(p.dst)

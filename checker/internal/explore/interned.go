@@ -34,6 +34,7 @@ func intern(sys *system) *interned {
 		}
 	}
 	s.info, s.size, s.net, s.maxFlight = info, len(info.Processes), max(tupleNet, len(info.Processes)), info.MaxInFlight
+	s.anyInFlight = info.AnyInFlight
 	s.ghostHash, s.outlines = &s.ghosts.Hashes, s.procs.Interner
 	if sys.outline != nil {
 		s.outlines, s.outline = store.NewInterner(s.procs.size), s.procs.newValue()
@@ -115,17 +116,19 @@ func (s *interned) Init(out *Sink[Tuple]) {
 	unlock := sync.OnceFunc(s.mu.Unlock)
 	defer unlock()
 	s.sys.init(func(processes, network []value, ghost value) {
-		if len(processes) != s.size || len(network) > s.maxFlight {
+		var messages []uint32
+		for _, m := range network {
+			messages = append(messages, s.intern(s.messages, 0, m))
+		}
+		if n := s.countedInFlight(messages); len(processes) != s.size || n > s.maxFlight {
 			panic(fmt.Errorf("an initial state has %d processes and %d messages: want %d processes and at most %d messages",
-				len(processes), len(network), s.size, s.maxFlight))
+				len(processes), n, s.size, s.maxFlight))
 		}
 		var t Tuple
 		for i, r := range processes {
 			t[i] = s.intern(s.procs, i, r)
 		}
-		for i, m := range network {
-			t.insert(s.net, i, s.intern(s.messages, 0, m))
-		}
+		s.setNetwork(&t, messages)
 		t[tupleGhost] = s.intern(s.ghosts, 0, ghost)
 		list = append(list, t)
 	})
@@ -170,7 +173,7 @@ func (s *interned) tag(array store.Array, tags []uint32) {
 		for _, id := range t[:s.size] {
 			tag += *s.procs.tags.At(id)
 		}
-		for _, id := range t[s.net : s.net+s.maxFlight] {
+		for _, id := range s.slots(t) {
 			tag += *s.messages.tags.At(id)
 		}
 		tags[i] = max(tag+s.tagOfBudgets(t), 1)

@@ -152,10 +152,8 @@ func reduce(spec *Erased, opt *Options, selected contract.PropSet, query bool) (
 	if query {
 		return nil, fmt.Errorf("%s: symmetry cannot be used with a query, which may distinguish processes", info.Name)
 	}
-	for i, p := range info.Properties {
-		if p.Asymmetric && selected.Has(i) {
-			return nil, fmt.Errorf("%s: property %s distinguishes processes, so it cannot be checked with symmetry: select the other properties", info.Name, p.Name)
-		}
+	if err := requireSymmetricProperties(info, selected); err != nil {
+		return nil, err
 	}
 	if r, ok := spec.Original.(reducible); ok {
 		return r.reduced()
@@ -167,6 +165,15 @@ func reduce(spec *Erased, opt *Options, selected contract.PropSet, query bool) (
 		return nil, fmt.Errorf("%s: states without budgets cannot be counted up to symmetry", info.Name)
 	}
 	return spec, nil
+}
+
+func requireSymmetricProperties(info *contract.Info, selected contract.PropSet) error {
+	for i, p := range info.Properties {
+		if p.Asymmetric && selected.Has(i) {
+			return fmt.Errorf("%s: property %s distinguishes processes, so it cannot be checked with symmetry: select the other properties", info.Name, p.Name)
+		}
+	}
+	return nil
 }
 
 // realEdges converts a path through representatives into a behaviour of the specification. Each state of the

@@ -4,7 +4,8 @@ import "github.com/quorate/quorate/checker/contract"
 
 // Tuple is a state of an interned System. It holds the numbers of the state's components in one cache line: the
 // processes, the messages in flight (sorted and padded with 0), the ghost, and the budget counters. A seventh
-// process reduces the maximum number of messages from six to five.
+// process reduces the maximum number of messages from six to five. With Info.AnyInFlight, the messages that do not fit
+// are a numbered list (unlimited.go).
 type Tuple [16]uint32
 
 const (
@@ -26,11 +27,22 @@ func (t *Tuple) ghost() uint32 { return t[tupleGhost] }
 
 // network returns the messages in flight.
 func (e *tuples) network(t *Tuple) []uint32 {
+	if first := t[e.net]; first&longNetwork != 0 {
+		return *e.longNetworks.At(first &^ longNetwork)
+	}
 	x := e.net
 	for x < tupleGhost && t[x] != 0 {
 		x++
 	}
 	return t[e.net:x]
+}
+
+// slots is like network, but may add the number 0 for empty slots. A loop over it then has a constant length, which is faster.
+func (e *tuples) slots(t *Tuple) []uint32 {
+	if e.anyInFlight {
+		return e.network(t)
+	}
+	return t[e.net : e.net+e.maxFlight]
 }
 
 // insert adds a message to the sorted list of n messages that starts at t[net].

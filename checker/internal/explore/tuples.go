@@ -30,6 +30,9 @@ type tuples struct {
 	inFlight  store.Pages[messageEntry]
 	props     store.Pages[stepProps]
 	lists     arena
+
+	anyInFlight  bool
+	longNetworks store.Pages[[]uint32]
 }
 
 // processEntry holds the engine's data for a process state. It fills two cache lines.
@@ -92,7 +95,7 @@ func (e *tuples) sumWithoutBudgets(t *Tuple) uint64 {
 	for _, id := range t[:e.size] {
 		h += e.processes.At(id).hash
 	}
-	for _, id := range t[e.net : e.net+e.maxFlight] {
+	for _, id := range e.slots(t) {
 		h += e.inFlight.At(id).hash // an empty slot has hash 0
 	}
 	return h
@@ -195,6 +198,10 @@ func (w *tupleWorker) deliverList(id, message uint32) listing {
 
 // next emits every successor of t.
 func (w *tupleWorker) next(t *Tuple, out *Sink[Tuple]) {
+	if w.anyInFlight {
+		w.nextUnlimited(t, out)
+		return
+	}
 	if w.weighted && out.collect == nil {
 		out.weight = uint64(len(w.sym.perms) / w.locate(t).fixed)
 	}

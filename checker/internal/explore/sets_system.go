@@ -1,0 +1,156 @@
+package explore
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/checker/internal/sets"
+	"github.com/quorate/quorate/checker/internal/store"
+)
+
+// numberedSystem is an interned System as package sets sees it. Both engines share its numbers and its cached transitions, so
+// they can exchange states.
+type numberedSystem struct {
+	*tupleWorker
+	spec *Erased
+	// calls has the calls that were answered from outlines.
+	calls   outlineCalls
+	renamed map[renamedValue]uint32
+}
+
+// renamedValue is a key of the cache of renamings. The address of a permutation identifies it.
+type renamedValue struct {
+	kind int
+	perm *uint8
+	id   uint32
+}
+
+func newNumberedSystem(spec *Erased, s *interned) *numberedSystem {
+	return &numberedSystem{tupleWorker: s.Fork().(*internedWorker).w, spec: spec, renamed: map[renamedValue]uint32{}}
+}
+
+func (n *numberedSystem) stateOf(state State) sets.State {
+	t := store.As[Tuple](state)
+	s := sets.State{Messages: slices.Clone(n.network(t)), Ghost: t.ghost()}
+	copy(s.Processes[:n.size], t[:])
+	for _, b := range n.counters {
+		s.Spent[b] = t.budget(b)
+	}
+	return s
+}
+
+func (n *numberedSystem) tupleOf(s sets.State) *Tuple {
+	t := &Tuple{tupleGhost: s.Ghost}
+	copy(t[:n.size], s.Processes[:])
+	n.setNetwork(t, s.Messages)
+	for _, b := range n.counters {
+		for range s.Spent[b] {
+			t.spend(b)
+		}
+	}
+	return t
+}
+
+// Info implements sets.System.
+func (n *numberedSystem) Info() *contract.Info { return n.info }
+
+// Initial implements sets.System.
+func (n *numberedSystem) Initial() (list []sets.State) {
+	for _, c := range successors(n.spec, nil, true) {
+		list = append(list, n.stateOf(c.State))
+	}
+	return list
+}
+
+// Local implements sets.System.
+func (n *numberedSystem) Local(process uint32, b contract.Budget) ([]sets.Step, uint32) {
+	return n.stepsOf(n.localList(process, b))
+}
+
+// Deliver implements sets.System.
+func (n *numberedSystem) Deliver(process, message uint32) ([]sets.Step, uint32) {
+	return n.stepsOf(n.deliverList(process, message))
+}
+
+func (n *numberedSystem) stepsOf(l listing) (steps []sets.Step, bounds uint32) {
+	steps = make([]sets.Step, l.len())
+	for i, e := range n.lists.list(l) {
+		p := n.props.At(uint32(e.props))
+		steps[i] = sets.Step{
+			Action: e.action, Next: e.next, Sends: e.out, Keep: e.flags&flagKeep != 0, Observe: e.flags&flagObserve != 0,
+			Violated: p.violated, Reached: p.reached,
+		}
+	}
+	return steps, uint32(n.lists.bounds(l))
+}
+
+// Network implements sets.System.
+func (n *numberedSystem) Network(message uint32) (fates []sets.Fate) {
+	n.fillNetworkSteps(message)
+	for _, f := range n.inFlight.At(message).networkSteps {
+		fates = append(fates, sets.Fate{Action: f.instance.Action, Budget: f.budget, Becomes: f.becomes})
+	}
+	return fates
+}
+
+// Route implements sets.System.
+func (n *numberedSystem) Route(message uint32) contract.Route { return n.inFlight.At(message).route }
+
+// Outline implements sets.System.
+func (n *numberedSystem) Outline(process uint32, of contract.Sight) uint32 {
+	return n.processes.At(process).outline[of]
+}
+
+// Observe implements sets.System.
+func (n *numberedSystem) Observe(ghost uint32, actor int, old uint32, now sets.Processes) (uint32, contract.PropSet) {
+	n.noteCall(observeCall(ghost, actor, old, now[:n.size]))
+	t := Tuple{tupleGhost: ghost}
+	var watched [contract.MaxProcesses]uint32
+	for i, id := range now[:n.size] {
+		t[i], watched[i] = id, n.Outline(id, contract.SightWatched)
+	}
+	return n.observe(&t, actor, old, n.Outline(old, contract.SightActing), n.Outline(now[actor], contract.SightActing), &watched)
+}
+
+// CheckOne implements sets.System.
+func (n *numberedSystem) CheckOne(process, ghost uint32) contract.PropSet {
+	n.noteCall(outlineCall{method: "CheckOne", ghost: ghost, arguments: [maxArguments]argument{{process, contract.SightChecked}}})
+	violated := n.sys.checkOne(n.outlineOf(process, contract.SightChecked), n.ghosts.At(ghost))
+	n.bits.require("CheckOne", violated, none)
+	return violated
+}
+
+// CheckPair implements sets.System.
+func (n *numberedSystem) CheckPair(a, b uint32) contract.PropSet {
+	n.noteCall(outlineCall{method: "CheckPair", arguments: [maxArguments]argument{{a, contract.SightChecked}, {b, contract.SightChecked}}})
+	violated := n.sys.checkPair(n.outlineOf(a, contract.SightChecked), n.outlineOf(b, contract.SightChecked))
+	n.bits.require("CheckPair", violated, none)
+	return violated
+}
+
+// RenameProcess implements sets.System.
+func (n *numberedSystem) RenameProcess(p contract.Perm, process uint32) uint32 {
+	return n.rename(n.procs, p, process, int(p[n.processes.At(process).position]))
+}
+
+// RenameMessage implements sets.System.
+func (n *numberedSystem) RenameMessage(p contract.Perm, message uint32) uint32 {
+	return n.rename(n.messages, p, message, 0)
+}
+
+// RenameGhost implements sets.System.
+func (n *numberedSystem) RenameGhost(p contract.Perm, ghost uint32) uint32 {
+	return n.rename(n.ghosts, p, ghost, 0)
+}
+
+func (n *numberedSystem) rename(c *component, p contract.Perm, id uint32, position int) uint32 {
+	key := renamedValue{c.kind, &p[0], id}
+	if n.renamed[key] == 0 {
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		image := c.newValue()
+		n.sys.permute[c.kind](image, p, c.clone(id))
+		n.renamed[key] = n.intern(c, position, image)
+	}
+	return n.renamed[key]
+}

@@ -1,0 +1,90 @@
+package report
+
+import (
+	"encoding/json"
+	"math"
+	"slices"
+)
+
+// This file has what differs in the result of a search by sets, which knows fewer figures than one that lists states.
+
+// Taken reports whether some step has the action.
+func (a ActionCount) Taken() bool { return a.Occurs || a.Fired+a.Within > 0 }
+
+// Reached reports whether the bound has disabled a step or, for a budget, was used up.
+func (b BoundCount) Reached() bool { return b.Occurs || b.States > 0 }
+
+// TookSteps reports whether the run has found any step.
+func (r *Result) TookSteps() bool {
+	return r.Generated > 0 || slices.ContainsFunc(r.Actions, ActionCount.Taken)
+}
+
+// MarshalJSON writes an unknown count as null.
+func (a ActionCount) MarshalJSON() ([]byte, error) {
+	type plain ActionCount
+	if !a.Uncounted {
+		return json.Marshal(plain(a))
+	}
+	return json.Marshal(struct {
+		plain
+		Fired *uint64 `json:"fired"`
+	}{plain: plain(a)})
+}
+
+// MarshalJSON writes an unknown count as null.
+func (b BoundCount) MarshalJSON() ([]byte, error) {
+	type plain BoundCount
+	if !b.Uncounted {
+		return json.Marshal(plain(b))
+	}
+	return json.Marshal(struct {
+		plain
+		States *uint64 `json:"states"`
+	}{plain: plain(b)})
+}
+
+// StatesText formats a number of states. A search by sets may find more than 64 bits can count, and then stops counting.
+func StatesText(n uint64) string {
+	if n == math.MaxUint64 {
+		return "at least " + Thousands(n)
+	}
+	return Thousands(n)
+}
+
+// AddStates returns the sum of two numbers of states, or the largest number if that is too small.
+func AddStates(a, b uint64) uint64 { return a + min(b, math.MaxUint64-a) }
+
+func (b BoundCount) statesText() string {
+	if b.Uncounted {
+		return occurrence(b.Occurs, "reached")
+	}
+	return Thousands(b.States)
+}
+
+func occurrence(occurs bool, participle string) string {
+	if occurs {
+		return participle
+	}
+	return "never " + participle
+}
+
+func (p *Printer) totalsOfSets(r *Result) {
+	p.Line("  %s distinct states, searched by sets", StatesText(r.Distinct))
+	if r.Symmetry > 1 {
+		p.Line("  with symmetry (%s permutations); the count includes every renamed state", Thousands(uint64(r.Symmetry)))
+	}
+	p.Line("  %.2f s, memory %s, no fingerprints", r.Seconds, mib(r.Memory.Total()))
+	if s := r.Samples; s != nil {
+		p.Line("  the ordinary engine agrees on %s states of random walks, and on %s drawn from the sets",
+			Thousands(uint64(s.Walked)), Thousands(uint64(s.Drawn)))
+	}
+}
+
+func (p *Printer) notesOnSets(r *Result) {
+	if len(r.Violations) > 0 {
+		p.Line("  a counterexample from sets is shortened, but a shorter one may exist")
+	}
+	if r.LimitedBy == "memory" {
+		p.Line("  the sets do not fit into the memory budget, and cannot go to disk: raise -mem, try -symmetry, or lower a bound")
+	}
+}
