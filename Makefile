@@ -29,7 +29,7 @@ check: ## Check the specification and the implementation: check-spec and check-i
 # brief prints one line for a step, or all its output with DETAILS=1. both runs two commands at once.
 check-spec: first-checker ## Check the specification: all small models, and known bugs
 	@mkdir -p out
-	@echo 'While the programs compile, the checker tries every order of events in two elections among three nodes.'
+	@echo 'While the programs compile, the checker exhausts two elections among three nodes, with two messages in flight.'
 	@$(call both,$(MAKE) -s build,$(first_verdict) bin/first/kraft check -model election)
 	@echo 'Next come all small models, then known bugs$(if $(BOTH),$(comma) then runs of the programs. A summary follows).'
 	bin/quorate check -summary out/guarantees.txt $(if $(DETAILS),-details)
@@ -55,7 +55,7 @@ endif
 	$(call brief,recorded runs,bin/quorate trace check -hidden 0 traces/recorded)
 	$(call brief,recorded histories,bin/quorate history check traces/recorded)
 ifndef BOTH
-	@echo 'check-impl: all pass. Goals that the implementation reached:' && cat out/goals.txt
+	@echo 'check-impl: all pass.' && cat out/goals.txt
 endif
 
 # The specification is built first, so that its first verdict shows while the rest compiles.

@@ -151,7 +151,15 @@ func (o *Output) keep(behaviours []report.Behaviour) {
 
 // result prints the result of a run.
 func (o *Output) result(e *gate.Case, v module.Variant, r *checker.Result) error {
-	return o.show(namedResult{nameOf(e, v), r}, r.Behaviours(titleOf(e.Name, v)), func(w io.Writer) error { return o.text(w, e, v, r) })
+	named := namedResult{nameOf(e, v), r}
+	var answer any = named
+	if r.Order == report.BySets {
+		answer = struct {
+			namedResult
+			unknownFigures
+		}{namedResult: named}
+	}
+	return o.show(answer, r.Behaviours(titleOf(e.Name, v)), func(w io.Writer) error { return o.text(w, e, v, r) })
 }
 
 // titleOf names a model and its variant.
@@ -252,6 +260,14 @@ func writeWhole(file string, text []byte) error {
 type namedResult struct {
 	runName
 	*checker.Result
+}
+
+// unknownFigures hides the fields of a result that a search by sets does not fill. It must be embedded at a smaller depth than
+// the result.
+type unknownFigures struct {
+	Generated *uint64 `json:"generated"`
+	Depth     *int    `json:"depth"`
+	Widest    *uint64 `json:"widest"`
 }
 
 // runName identifies a run in JSON.

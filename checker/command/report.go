@@ -6,6 +6,7 @@ import (
 	"encoding/xml"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/checker"
@@ -23,6 +24,18 @@ type runReport struct {
 	// Cut reports that the run ended early, without a verdict.
 	Cut  bool   `json:"cut,omitempty"`
 	Note string `json:"note,omitempty"`
+}
+
+// MarshalJSON writes the figures that a search by sets does not know as null.
+func (r *runReport) MarshalJSON() ([]byte, error) {
+	type plain runReport
+	if r.Order != report.BySets {
+		return json.Marshal((*plain)(r))
+	}
+	return json.Marshal(struct {
+		*plain
+		unknownFigures
+	}{plain: (*plain)(r)})
 }
 
 // record keeps a run for the report and the summary.
@@ -52,17 +65,21 @@ func (r *runReport) outcome() string {
 func writeSummary(w io.Writer, runs []*runReport) error {
 	tw := report.NewColumns(w)
 	fmt.Fprintln(tw, "\nmodel\tverdict\tdistinct\tgenerated\tdepth\tseconds\t")
-	var distinct, generated uint64
-	var seconds float64
+	var all report.Totals
 	good := 0
 	for _, r := range runs {
-		fmt.Fprintf(tw, "%s\t%s\t%s\t%s\t%d\t%.2f\t%s\n", r.title(), r.outcome(), gate.Count(r.Distinct), gate.Count(r.Generated), r.Depth, r.Seconds, r.Note)
-		distinct, generated, seconds = distinct+r.Distinct, generated+r.Generated, seconds+r.Seconds
+		steps, depth := gate.Count(r.Generated), fmt.Sprint(r.Depth)
+		if r.Order == report.BySets {
+			steps, depth = report.NotCounted, report.NotCounted
+		}
+		fmt.Fprintf(tw, "%s\t%s\t%s\t%s\t%s\t%.2f\t%s\n", r.title(), r.outcome(), gate.Count(r.Distinct), steps, depth, r.Seconds, r.Note)
+		all.Add(r.Result)
 		if r.OK {
 			good++
 		}
 	}
-	fmt.Fprintf(tw, "%d runs\t%d as expected\t%s\t%s\t\t%.2f\t\n", len(runs), good, gate.Count(distinct), gate.Count(generated), seconds)
+	fmt.Fprintf(tw, "%d runs\t%d as expected\t%s\t%s\t\t%.2f\t\n", len(runs), good, all.StatesText(), all.StepsText(), all.Seconds)
+	all.WriteNotes(tw)
 	return tw.Flush()
 }
 
@@ -159,6 +176,9 @@ func (r *runReport) junit() junitSuite {
 	s.Properties = []junitProperty{
 		{"distinct", fmt.Sprint(r.Distinct)}, {"generated", fmt.Sprint(r.Generated)}, {"depth", fmt.Sprint(r.Depth)},
 		{"workers", fmt.Sprint(r.Workers)}, {"expected omissions", fmt.Sprintf("%.2g", r.Omission)},
+	}
+	if r.Order == report.BySets {
+		s.Properties = slices.DeleteFunc(s.Properties, func(p junitProperty) bool { return p.Name == "generated" || p.Name == "depth" })
 	}
 	run := junitCase{Class: class, Name: "run", Time: s.Time}
 	switch {

@@ -30,10 +30,10 @@ type storeFlags struct {
 func (f *storeFlags) register(cmd *cobra.Command) {
 	f.cmd = cmd
 	flags := cmd.Flags()
-	flags.Var(&f.mem, "mem", "memory limit for states, such as 500M or 4G; the rest spills to disk (default: no limit)")
+	flags.Var(&f.mem, "mem", "memory limit for states, such as 500M or 4G; the rest spills to disk, with 64-bit fingerprints; a search by sets ends there, with exit code 3 (default: no limit)")
 	flags.StringVar(&f.dir, "dir", "", "directory for spill files (default: $TMPDIR, or else /tmp, or /var/tmp if /tmp is in memory)")
 	flags.StringVar(&f.parents, "parents", "", "where to keep the parent links for counterexamples: memory or disk (default: disk with -mem, otherwise memory)")
-	flags.IntVar(&f.bits, "fingerprint-bits", 0, "fingerprint size in bits: 64 or 96 (default: 96 from 500 million states on, and under MPI)")
+	flags.IntVar(&f.bits, "fingerprint-bits", 0, "fingerprint size in bits: 64 or 96 (default: 96 from 500 million states on, and under MPI, but 64 with -mem)")
 	flags.StringVar(&f.checkpoint, "checkpoint", "", "directory for checkpoints, which -resume can read even after kill -9; with several models, each gets a subdirectory")
 	flags.DurationVar(&f.every, "checkpoint-every", 10*time.Minute, "time between checkpoints; a checkpoint is written only at the end of a level")
 	flags.StringVar(&f.resume, "resume", "", "resume from the checkpoint in this directory, with any number of workers")

@@ -184,7 +184,7 @@ func (c *Case) Changed() string {
 	models, states := 0, uint64(0)
 	for _, m := range c.Module().Models {
 		if !m.Deep {
-			models, states = models+1, states+m.Distinct
+			models, states = models+1, report.AddStates(states, m.Distinct)
 		}
 	}
 	return fmt.Sprintf(`The reachable states have changed since these counts were pinned.
@@ -221,6 +221,9 @@ func (c *Case) checkPins(r *checker.Result, note string) (Verdict, string) {
 		distinct = r.Unreduced
 	}
 	p := c.Pin
+	if r.Status == checker.Holds && r.Order == report.BySets && p.Distinct != 0 && distinct != p.Distinct {
+		return Violated, fmt.Sprintf(NotPinned+": this run has %s states, but the pin is %s (%s)", Count(distinct), Count(p.Distinct), c.Pinned)
+	}
 	if r.Status == checker.Holds && (p.Distinct != 0 && distinct != p.Distinct || p.Depth != 0 && r.Order == report.BreadthFirst && r.Depth != p.Depth) {
 		return Violated, fmt.Sprintf(NotPinned+": this run has %s states and depth %d, but the pins are %s and %d (%s)", Count(distinct), r.Depth, Count(p.Distinct), p.Depth, c.Pinned)
 	}
@@ -228,4 +231,4 @@ func (c *Case) checkPins(r *checker.Result, note string) (Verdict, string) {
 }
 
 // Count formats a number with thousands separators.
-func Count(n uint64) string { return report.Thousands(n) }
+func Count(n uint64) string { return report.StatesText(n) }

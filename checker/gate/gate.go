@@ -224,8 +224,7 @@ func (g *Gate) Models(m *module.Module, title, note string) error {
 		return ""
 	}
 	fmt.Fprintf(tw, "model\tdistinct\t%sgenerated\tdepth\tproperties\tgoals reached\tseconds\t\n", projected("without budgets"))
-	var distinct, generated uint64
-	var seconds float64
+	var all report.Totals
 	wrongAtStart, rows, wrong := g.Wrong, 0, []string{}
 	reached, fired := map[string]bool{}, map[string]bool{}
 	var goals []string // the goals of the module and of each model
@@ -264,12 +263,15 @@ func (g *Gate) Models(m *module.Module, title, note string) error {
 			g.blocked = g.blocked || len(res.Properties) > 0
 			res.Status, res.Vacuity, verdict = report.Vacuous, why, "VACUOUS: "+why
 		}
-		text := ""
-		if budgets {
-			text = projected(mark(res, res.Projected, c.Projected))
+		withoutBudgets, steps, depth := report.NotCounted, report.NotCounted, report.NotCounted
+		if res.Order != report.BySets {
+			steps, depth = Count(res.Generated), mark(res, uint64(res.Depth), uint64(c.Depth))
+			if budgets {
+				withoutBudgets = mark(res, res.Projected, c.Projected)
+			}
 		}
-		fmt.Fprintf(tw, "%s\t%s\t%s%s\t%s\t%s\t%s\t%.2f\t\n", c.Name, mark(res, res.Distinct, c.Distinct), text, Count(res.Generated),
-			mark(res, uint64(res.Depth), uint64(c.Depth)), verdict, sometimes(res), res.Seconds)
+		fmt.Fprintf(tw, "%s\t%s\t%s%s\t%s\t%s\t%s\t%.2f\t\n", c.Name, mark(res, res.Distinct, c.Distinct), projected(withoutBudgets),
+			steps, depth, verdict, sometimes(res), res.Seconds)
 		g.record(c, res, before)
 		if pinned {
 			g.noteMoved(m, c.Model, res, budgets)
@@ -278,7 +280,7 @@ func (g *Gate) Models(m *module.Module, title, note string) error {
 		if g.Wrong > before {
 			wrong = append(wrong, c.Name)
 		}
-		distinct, generated, seconds = distinct+res.Distinct, generated+res.Generated, seconds+res.Seconds
+		all.Add(res)
 		for _, p := range res.Properties {
 			if p.Kind == checker.Sometimes.String() && !slices.Contains(goals, p.Name) {
 				goals = append(goals, p.Name)
@@ -286,10 +288,11 @@ func (g *Gate) Models(m *module.Module, title, note string) error {
 			reached[p.Name] = reached[p.Name] || p.Verdict == "reached"
 		}
 		for _, a := range res.Actions {
-			fired[a.Name] = fired[a.Name] || a.Fired+a.Within > 0
+			fired[a.Name] = fired[a.Name] || a.Taken()
 		}
 	}
-	fmt.Fprintf(tw, "all\t%s\t%s%s\t\t\t\t%.2f\t%s\n", Count(distinct), projected(""), Count(generated), seconds, note)
+	fmt.Fprintf(tw, "all\t%s\t%s%s\t\t\t\t%.2f\t%s\n", all.StatesText(), projected(""), all.StepsText(), all.Seconds, note)
+	all.WriteNotes(tw)
 	g.addToSummary(wrongAtStart, fmt.Sprintf("Models of %s, %d of %d", m.Name, len(wrong), rows), wrong)
 	if err := tw.Flush(); err != nil || g.Cut {
 		return err

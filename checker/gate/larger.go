@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/checker/report"
 )
 
 // Larger explores larger versions of a passing model, each with one numeric constant raised by one, and prints
@@ -53,6 +54,8 @@ func (c *Case) Larger(out io.Writer, command string, v module.Variant, base *che
 			note = cmp.Or(note, fmt.Sprintf("A larger model %s: %s -model %s%s", text, command, larger.listed, strings.Join(larger.set, "")))
 		case all.Err() != nil:
 			return cmp.Or(verdict, Limit), note, nil
+		case r.Status == checker.Limit && r.Order == report.BySets:
+			text = "incomplete; no violation in these states"
 		case r.Status == checker.Limit:
 			text = fmt.Sprintf("incomplete; no violation before depth %d", r.Depth)
 		case r.Distinct == base.Distinct:

@@ -21,7 +21,9 @@ type MovedPin struct {
 func (g *Gate) noteMoved(m *module.Module, model *module.Model, res *checker.Result, budgets bool) {
 	got := module.Pin{Distinct: res.Distinct, Depth: res.Depth}
 	counts := map[string]uint64{"Distinct": res.Distinct, "Depth": uint64(res.Depth)}
-	if budgets {
+	if res.Order == report.BySets {
+		delete(counts, "Depth")
+	} else if budgets {
 		got.Projected, counts["Projected"] = res.Projected, res.Projected
 	}
 	if got != model.Pin && res.LimitedBy == "" {

@@ -27,14 +27,14 @@ func blocked(r *checker.Result) string {
 	var bounds []string
 	for _, b := range r.Bounds {
 		switch {
-		case b.Kind == "in flight" && b.Limit == 0 && b.States > 0:
+		case b.Kind == "in flight" && b.Limit == 0 && b.Reached():
 			return "no message can be sent, since Info.MaxInFlight is 0: set it to the number of messages that may be in flight"
-		case b.States > 0 || b.Kind == "budget" && b.Limit == 0:
+		case b.Reached() || b.Kind == "budget" && b.Limit == 0:
 			bounds = append(bounds, b.Name)
 		}
 	}
 	switch {
-	case r.Generated > 0 || len(r.Actions) == 0 && bounds == nil:
+	case r.TookSteps() || len(r.Actions) == 0 && bounds == nil:
 		return ""
 	case bounds != nil:
 		return fmt.Sprintf("no step was taken, so only the initial states were checked: raise the bound %s, or check the guards", strings.Join(bounds, " or "))
@@ -96,7 +96,7 @@ func (c *Case) unreached(requested module.Variant, goals []string, opt checker.O
 	var others []*module.Model
 	for i := range m.Models {
 		if other := &m.Models[i]; other != c.Model {
-			others, pinned = append(others, other), pinned+other.Distinct
+			others, pinned = append(others, other), report.AddStates(pinned, other.Distinct)
 		}
 	}
 	if pinned > maxProbed {

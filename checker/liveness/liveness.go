@@ -67,7 +67,7 @@ func runErased(spec *explore.Erased, live *contract.Liveness, opt explore.Option
 		Distinct: uint64(l.n), Edges: uint64(len(l.to)), Exact: l.exact, Processes: l.info.Processes,
 	}
 	if !l.exact {
-		r.Omission = explore.Omissions(r.Distinct, r.Edges)
+		r.Omission = explore.Omissions(r.Distinct)
 	}
 	if l.canceled {
 		r.Status, r.LimitedBy = report.Limit, "canceled"

@@ -243,12 +243,13 @@ func witnesses(goals []string, opt checker.Options) (list []behaviour, err error
 }
 
 // standingModels returns the safe models that quorate check explores, that catch a mutation, or that were generated for
-// a few constants, the smallest first.
+// a few constants, the smallest first. It leaves out those whose states are too many to list.
 func standingModels() (list []*kraft.Model) {
 	for i := range models.Models {
 		m := &models.Models[i]
 		catches := slices.ContainsFunc(models.Mutations, func(mu kraft.Mutation) bool { return mu.Model == m.Name })
-		if (!m.Deep || catches || models.Generated(m)) && m.Unsafe == "" && !m.Pipeline && !m.OverlapReads {
+		isStanding := !m.Deep || catches || models.Generated(m)
+		if isStanding && m.Unsafe == "" && !m.Pipeline && !m.OverlapReads && !m.Sets {
 			list = append(list, m)
 		}
 	}

@@ -276,7 +276,7 @@ func (list runs) checked(property string) bool {
 
 func (list runs) states() (states uint64) {
 	for _, r := range list {
-		states += r.result.Distinct
+		states = report.AddStates(states, r.result.Distinct)
 	}
 	return states
 }

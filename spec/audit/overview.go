@@ -26,23 +26,38 @@ var overviewRows = []struct {
 
 const (
 	// overviewRow leaves room for the column that make check adds (tools/make/scripts/last-screen.awk).
-	overviewRow   = "%-12s%-57s%14s\n"
+	overviewRow   = "%-12s%-56s%21s\n"
 	overviewWidth = 100
 	overviewNotes = `
-States: the checker tried every order of events in small clusters; bootstrap and cluster id use an
-abstract log. make prove proves the five guarantees for any size, on a simplified specification.
-
-The guarantees assume that a disk keeps what was flushed, or that its node notices the loss. No
-voter may return with an old copy of its disk, and one with a new disk must join as a new voter.
-Once faults stop and some node can win, a leader is elected. That is not proved, but was checked in
-small clusters: in every order of events with one sole candidate, and otherwise in one fixed order.
+make prove proves the five guarantees for any size, on a simplified specification. They assume that
+a disk keeps what was flushed, or that its node notices the loss. No voter may return with an old
+copy of its disk, and one with a new disk must join as a new voter. Once faults stop and some node
+can win, a leader is elected. That is not proved, but was checked in small models with shortcuts:
+exhaustively with one sole candidate, and otherwise in one fixed order of events.
 
 `
 )
 
 // writeOverview writes the end of the report, which make check shows as its last screen.
 func writeOverview(w io.Writer, g *gate.Gate) error {
-	fmt.Fprintf(w, overviewRow, "subject", "main guarantee", "states")
+	paragraph := func(text string) {
+		for line := range strings.Lines(text) {
+			indent, width := "\n", overviewWidth
+			if strings.HasPrefix(line, "- ") {
+				indent, width = "\n  ", overviewWidth-2
+			}
+			fmt.Fprintln(w, strings.Join(report.Fold(line, width), indent))
+		}
+	}
+	plain, err := plainText(g)
+	if err != nil {
+		return fmt.Errorf("%w: correct spec/audit/exhausted.go", err)
+	}
+	fmt.Fprintln(w, "Overview")
+	paragraph(plain + " " + othersText(g))
+	paragraph(fiveText(g))
+	fmt.Fprintln(w)
+	fmt.Fprintf(w, overviewRow, "subject", "main guarantee", "states of its models")
 	for _, row := range overviewRows {
 		runs := holding(g, modelsOf(row.concern))
 		if _, err := row.sentence(runs); err != nil {
@@ -57,6 +72,6 @@ func writeOverview(w io.Writer, g *gate.Gate) error {
 	}
 	kafka := fmt.Sprintf("Kafka %v breaks some guarantees. It can %s. If its voters change, it can also %s. See docs/findings.md.",
 		kraft.LatestRelease, strings.Join(words[:withStaticVoters], ", or "), strings.Join(words[withStaticVoters:], ", or "))
-	_, err := fmt.Fprintln(w, overviewNotes+strings.Join(report.Fold(kafka, overviewWidth), "\n"))
+	_, err = fmt.Fprintln(w, overviewNotes+strings.Join(report.Fold(kafka, overviewWidth), "\n"))
 	return err
 }

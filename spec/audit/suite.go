@@ -21,10 +21,11 @@ func Suite(g *gate.Gate) error {
 	}
 	sections := []section{
 		{"refinement of the proof", func(g *gate.Gate) error { return g.Refinements(Specifications) }},
-		{"models of " + replication().Name, exploreKRaft},
+		{"models of election, commit and snapshots", exploreKRaft},
 	}
 	for _, m := range Specifications[1:] {
-		sections = append(sections, section{"models of " + m.Name, func(g *gate.Gate) error { return exploreModule(g, m) }})
+		title := cmp.Or(subjectTitles[m.Name], "other models: "+m.Name)
+		sections = append(sections, section{title, func(g *gate.Gate) error { return exploreModule(g, m) }})
 	}
 	sections = append(sections,
 		section{"pairs of concerns", pairs}, section{"counts known from other checkers", examples},
@@ -40,6 +41,13 @@ func Suite(g *gate.Gate) error {
 		return nil
 	}
 	return writeGuarantees(cmp.Or(g.Summary, g.Out), g)
+}
+
+// subjectTitles has the progress lines of the other modules that have some of the five subjects.
+var subjectTitles = map[string]string{
+	"bootstrap": "models of bootstrap",
+	"clusterid": "models of cluster-id discovery",
+	"composed":  "models of the five subjects together",
 }
 
 // replication returns the KRaft module, which is the first in Modules.

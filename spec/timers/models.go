@@ -39,6 +39,8 @@ type Model struct {
 	Resignations uint8
 	// Transfer begins at [kraft.StartTransfer], where a voter has received a part of a snapshot. It needs three voters or more.
 	Transfer bool
+	// Sets is as in [kraft.Model]. There is no limit in flight to lift: a node has only one request, and all of those fit.
+	Sets bool
 
 	// isSuperseded restores the releases up to 0.9, which merged the flushes of all models.
 	isSuperseded bool
@@ -167,6 +169,7 @@ var listing = module.Listing[Model, Rules]{
 		module.Switch("fast-failover", func(m *Model) *bool { return &m.FastFailover }),
 		module.Number("stalls", 0, 3, func(m *Model) *uint8 { return &m.Stalls }),
 		module.Number("resignations", 0, 3, func(m *Model) *uint8 { return &m.Resignations }),
+		module.Switch("sets", func(m *Model) *bool { return &m.Sets }),
 	},
 	Check: func(m *Model) error {
 		if m.Transfer && (m.Voters < 3 || m.Epochs < 2 || !m.Formed) {

@@ -63,6 +63,7 @@ func newSystem(m *Model, r *Rules) *system {
 	s.info.Name, s.info.Constants = m.Name, []contract.Constant{{Name: "model", Value: m.constants()}}
 	s.info.Actions, s.info.AddedActions, s.info.Properties = actionNames, nil, Properties
 	s.info.Bounds, s.info.MaxInFlight = []string{"epochs"}, m.Voters
+	s.info.Sets = m.Sets
 	s.info.Budgets = []contract.BudgetInfo{
 		{}, {Name: "client records", Limit: m.Records}, {Name: "crashes", Limit: m.Crashes}, {Name: "cut links", Limit: m.Cuts},
 		{Name: "delays", Limit: m.Delays}, {Name: "missed ticks", Limit: m.Drift}, {Name: "stalls", Limit: m.Stalls},

@@ -163,6 +163,8 @@ var listing = module.Listing[Model, Rules]{
 		module.Switch("delayed", func(m *Model) *bool { return &m.Delayed }),
 		module.Switch("unflushed", func(m *Model) *bool { return &m.Unflushed }),
 		module.Switch("settles", func(m *Model) *bool { return &m.Settles }),
+		module.Switch("any-in-flight", func(m *Model) *bool { return &m.AnyInFlight }),
+		module.Switch("sets", func(m *Model) *bool { return &m.Sets }),
 	},
 	Rename: func(m *Model, name string) { m.Name = name }, Superseded: superseded,
 	New: func(m *Model, r *Rules, _ module.Drop) module.Subject {

@@ -172,7 +172,7 @@ const unreachable = "TransferReplaced"
 // ofPrograms is a goal outside these walks, whose cores have no fetch window. make check requires it of the simulated programs.
 const ofPrograms = "AnswerPipelined"
 
-// checkGoals requires the goals, and prints how many of each subject were reached. make check shows that line.
+// checkGoals requires the goals, and prints how many of each subject were reached, and the others. make check shows those lines.
 func (v *coverage) checkGoals(t *testing.T) {
 	reached, all := map[kraft.Concern]int{}, map[kraft.Concern]int{}
 	for i, p := range kraft.AllProperties {
@@ -183,6 +183,8 @@ func (v *coverage) checkGoals(t *testing.T) {
 		all[subject]++
 		if v.goals.Has(i) {
 			reached[subject]++
+		} else {
+			fmt.Printf("goal missed: %s: %s\n", p.Name, p.Doc)
 		}
 		assert.True(t, v.goals.Has(i) || otherGoals[p.Name] != "", "%s was not reached", p.Name)
 	}
@@ -190,5 +192,6 @@ func (v *coverage) checkGoals(t *testing.T) {
 	for _, subject := range []kraft.Concern{kraft.OfElection, kraft.OfCommit, kraft.OfSnapshot} {
 		scores = append(scores, fmt.Sprintf("%s %d/%d", subject, reached[subject], all[subject]))
 	}
+	fmt.Println("goal impossible:", unreachable)
 	fmt.Println("goals reached:", strings.Join(scores, ", "))
 }

@@ -1,6 +1,7 @@
 package explore
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -68,7 +69,7 @@ func (c *totals) fill(r *report.Result, info *contract.Info, began time.Time) {
 		r.Bounds = append(r.Bounds, l.BoundCount)
 	}
 	if !r.Exact {
-		r.Omission = Omissions(r.Distinct, r.Generated)
+		r.Omission = Omissions(r.Distinct)
 	}
 	r.Status = report.Holds
 	if r.LimitedBy != "" {
@@ -99,11 +100,14 @@ func (s *search) result() (*report.Result, error) {
 	if s.opt.Unreduced {
 		r.Orbits, r.Distinct, r.Levels = r.Distinct, r.Unreduced, s.fullLevels
 		if !r.Exact {
-			r.Omission = Omissions(r.Orbits, uint64(float64(r.Generated)/float64(r.Distinct)*float64(r.Orbits)))
+			r.Omission = Omissions(r.Orbits)
 		}
 	}
 	if s.wide {
 		r.FingerprintBits, r.Omission = 96, r.Omission/(1<<32)
+	}
+	if s.keptNarrow != "" && cmp.Or(r.Orbits, r.Distinct) >= s.opt.large() {
+		r.Warnings = append(r.Warnings, "a search of this size would use fingerprints of 96 bits, but this one has 64, since "+s.keptNarrow)
 	}
 	r.TableBytes, r.Initial, r.Widest = r.Memory.Tables, r.Levels[0], slices.Max(r.Levels)
 	if s.limitedBy != "" {
@@ -222,10 +226,10 @@ func Limits(info *contract.Info) (list []Limit) {
 	return list
 }
 
-// Omissions returns the expected number of states that are missed because of fingerprint collisions. Each generated
-// state that appeared to be a duplicate may have been a new state with a colliding fingerprint. This is TLC's
-// optimistic estimate.
-func Omissions(distinct, generated uint64) float64 {
-	n, repeated := float64(distinct), float64(max(generated, distinct)-distinct)
-	return (n*n/2 + n*repeated) / (1 << 63) / 2
+// Omissions returns the expected number of states that are missed because of 64-bit fingerprints, which also limits the chance
+// that any is. A state is missed only if another one has its fingerprint, however often it is reached, so each pair of states
+// counts once.
+func Omissions(distinct uint64) float64 {
+	n := float64(distinct)
+	return n * n / 2 / (1 << 64)
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // largeSearch is the number of states at which a search switches to 96-bit fingerprints. With 64 bits, about one in
-// 25 searches of this size would miss a state.
+// 128 searches of this size would miss a state.
 const largeSearch = 1 << 29
 
 // errOutgrown ends a search that has become large, so that it restarts with wide fingerprints. The visited states
@@ -45,6 +45,9 @@ func (s *search) chooseWidth(resumed *manifest) error {
 	}
 	if s.wide && obstacle != "" {
 		return fmt.Errorf("%s: fingerprints of 96 bits are not possible, since %s", s.info.Name, obstacle)
+	}
+	if o.FingerprintBits == 0 && !o.Exact {
+		s.keptNarrow = obstacle
 	}
 	s.widens = !s.wide && obstacle == "" && o.FingerprintBits == 0 && o.Cluster == nil &&
 		(o.MaxDistinct == 0 || o.MaxDistinct > o.large()) && (resumed == nil || resumed.Distinct < o.large())

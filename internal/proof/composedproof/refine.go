@@ -100,7 +100,7 @@ func explore(ctx context.Context, t *logic.Theory, m *composed.Model, rules *com
 	defer stop()
 	w := &watcher{composed.NewSystem(m, rules), newStepChecker(t, m, rules, r), stop}
 	explored, err := module.Interned(w).Run(checker.Options{
-		Context: ctx, Workers: limits.Workers, MaxDistinct: limits.States, KeepGoing: true, SkipValidation: true,
+		Context: ctx, Workers: limits.Workers, MaxDistinct: limits.StatesOf(&m.Model), KeepGoing: true, SkipValidation: true,
 	})
 	switch {
 	case r.Failure != "": // a faulty variant may go on to exceed the model's limits

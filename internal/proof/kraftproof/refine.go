@@ -91,7 +91,9 @@ func (w *watcher) explore(ctx context.Context, limits Limits) error {
 		}
 		return err
 	}
-	explored, err := spec.Subject(w).Run(checker.Options{Context: ctx, Workers: limits.Workers, MaxDistinct: limits.States, KeepGoing: true, SkipValidation: true})
+	explored, err := spec.Subject(w).Run(checker.Options{
+		Context: ctx, Workers: limits.Workers, MaxDistinct: limits.StatesOf(w.Model()), KeepGoing: true, SkipValidation: true,
+	})
 	if err == nil {
 		w.result.States, w.result.Complete = explored.Distinct, explored.LimitedBy == "" && explored.Status != checker.Limit
 	}

@@ -2,6 +2,7 @@ package kraftproof
 
 import (
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/quorate/quorate/checker/module"
@@ -106,6 +107,15 @@ type Limits struct {
 	Seed uint64
 	// Workers is the number of goroutines, or 0 for one for each core.
 	Workers int
+}
+
+// StatesOf returns the limit on the states of a model. A search by sets finds about a million in the time of one.
+func (l Limits) StatesOf(m *kraft.Model) uint64 {
+	const perListedState = 1 << 20
+	if m.Sets {
+		return min(l.States, math.MaxUint64/perListedState) * perListedState
+	}
+	return l.States
 }
 
 // The limits of quorate prove -refine, without and with -deep.

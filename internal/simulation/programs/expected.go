@@ -157,17 +157,27 @@ func ExpectedOfStarts() []string {
 }
 
 // SetupScore says how many goals of bootstrap and of cluster ids some runs have reached, of those that a correct program can.
+// A line follows for each other goal. make check shows them.
 func SetupScore(counts map[string]int) string {
+	var others strings.Builder
 	score := func(g *goals) string {
-		reached, all := 0, 0
+		reached, missed := 0, 0
 		for _, p := range g.properties {
-			if key := g.key(p.Name); p.Kind == contract.Sometimes && !slices.Contains(g.keysOf(ofEarlierSoftware), key) {
-				reached, all = reached+min(counts[key], 1), all+1
+			switch key := g.key(p.Name); {
+			case p.Kind != contract.Sometimes:
+			case slices.Contains(g.keysOf(ofEarlierSoftware), key):
+				fmt.Fprintf(&others, "\ngoal impossible: %s", p.Name)
+			case counts[key] == 0:
+				missed++
+				fmt.Fprintf(&others, "\ngoal missed: %s: %s", p.Name, p.Doc)
+			default:
+				reached++
 			}
 		}
-		return fmt.Sprintf("%d/%d", reached, all)
+		return fmt.Sprintf("%d/%d", reached, reached+missed)
 	}
-	return "bootstrap " + score(bootstrapGoals) + ", cluster id " + score(clusterIDGoals)
+	scores := "bootstrap " + score(bootstrapGoals) + ", cluster id " + score(clusterIDGoals)
+	return scores + others.String()
 }
 
 // Expected returns what a few runs of some programs reach, or a campaign of them.

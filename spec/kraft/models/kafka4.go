@@ -10,8 +10,8 @@ const kafka4Settings = "pre-vote=all removes=1 records=1 crashes=1 silent=BeginQ
 var kafka4Models = []kraft.Model{
 	from("kafka4", "Kafka 4's settings: a client's record, a crash and a failover, while the leader may leave the voters",
 		kafka4Settings+"stand=A/C changing=A"),
-	from("kafka4-three-epochs", "the same over three epochs, after a leader was deposed with an uncommitted removal",
-		kafka4Settings+"start=uncommitted-remove epochs=3 stand=A/C/A"),
+	deep(from("kafka4-three-epochs", "the same over three epochs, after a leader was deposed with an uncommitted removal",
+		kafka4Settings+"start=uncommitted-remove epochs=3 stand=A/C/A")),
 }
 
 // fiveVoters lists the models in which five voters change their leader.

@@ -54,6 +54,7 @@ var membershipModels = []kraft.Model{
 	{
 		Name: "voters-messages", Why: "a voter joins and one leaves, with single messages, two in flight",
 		Voters: 2, Observers: 1, Epochs: 2, Adds: 1, Removes: 1, InFlight: 2, Silent: kraft.Kinds(kraft.BeginQuorumEpoch), Stand: kraft.Stand(kraft.JustA, kraft.All(3)), MergeFlush: true, Formed: true,
+		Deep: true,
 	},
 	{
 		Name: "voters-late", Why: "the same, and one message outlives its connection or is copied",
