@@ -55,14 +55,19 @@ func lastScreen(t *testing.T, goals string) (string, error) {
 }
 
 func TestLastScreen(t *testing.T) {
-	const ofCore = " election 13/13, commit 11/12, snapshot 10/12\n"
-	screen, err := lastScreen(t, ofCore+" bootstrap 23/24, cluster id 25/26\n")
+	const ofCore = "goal missed: Rare: two things meet\ngoal impossible: Wrong\ngoals reached: election 13/13, commit 11/12, snapshot 10/12\n"
+	screen, err := lastScreen(t, ofCore+"goals reached: bootstrap 23/24, cluster id 25/26\ngoal missed: Late: it comes last\n")
 	require.NoError(t, err, screen)
 	t.Log(screen)
 	assert.Regexp(t, `(?m)^commit .* [1-9][\d,]+ +11 of 12$`, screen)
 	assert.Regexp(t, `(?m)^cluster id .* [1-9][\d,]+ +25 of 26$`, screen)
 	assert.Regexp(t, `(?m)^all five .* [1-9][\d,]+$`, screen)
-	assert.Contains(t, screen, "abstract log")
+	text := strings.Join(strings.Fields(screen), " ")
+	assert.Contains(t, text, "abstract log")
+	assert.Regexp(t, `^check: all pass. Election and commit .* plainest model, in all [\d,]{14,} states. It has 3 voters`, text)
+	assert.Regexp(t, `Of the \d+ with three or more voters, \d+ deliver some requests and their responses in one step, \d+ limit`, text)
+	assert.Contains(t, text, "No correct code reaches Wrong")
+	assert.Contains(t, text, "Not reached: - Rare: two things meet - Late: it comes last")
 
 	screen, err = lastScreen(t, ofCore)
 	assert.Error(t, err)
@@ -109,11 +114,14 @@ func TestReportNamesEveryGuarantee(t *testing.T) {
 	assert.Contains(t, text, "IDLearned (progress): every node knows the id")
 	assert.Contains(t, text, "Stand: only some replicas may become candidates")
 	assert.Contains(t, text, "Immediate: a request")
-	assert.Regexp(t, `MergeFlush: [^[]* \[five-concerns, five-concerns-three\]`, text)
+	assert.Regexp(t, `MergeFlush: [^[]* \[five-concerns, five-concerns-messages\]`, text)
 }
 
 func TestLastScreenRefusesAnUnsupportedSentence(t *testing.T) {
 	assert.ErrorContains(t, writeGuarantees(io.Discard, passedGate("PersistFirst")), "no model checks PersistFirst")
+	withoutPlain := passedGate("")
+	delete(withoutPlain.Results, plainModel)
+	assert.ErrorContains(t, writeGuarantees(io.Discard, withoutPlain), "plain was not explored")
 	_, err := guarantee{theorems: "VoteOnce"}.sentence(nil)
 	assert.ErrorContains(t, err, "no theorem VoteOnce")
 }

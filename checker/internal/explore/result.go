@@ -59,7 +59,7 @@ func (c *totals) fill(r *report.Result, info *contract.Info, began time.Time) {
 		switch {
 		case states == 0 || slices.ContainsFunc(limits, func(l Limit) bool { return l.Bit == bit }):
 		case bit == InFlightBit:
-			limits = append(limits, Limit{report.BoundCount{Name: "messages", Kind: "in flight"}, bit})
+			limits = append(limits, inFlightLimit(info))
 		default:
 			limits = append(limits, Limit{report.BoundCount{Name: fmt.Sprintf("bound %d", bit), Kind: "bound"}, bit})
 		}
@@ -221,9 +221,17 @@ func Limits(info *contract.Info) (list []Limit) {
 		}
 	}
 	if info.MaxInFlight > 0 {
-		list = append(list, Limit{report.BoundCount{Name: "messages", Kind: "in flight", Limit: info.MaxInFlight}, InFlightBit})
+		list = append(list, inFlightLimit(info))
 	}
 	return list
+}
+
+func inFlightLimit(info *contract.Info) Limit {
+	name := "messages"
+	if info.AnyInFlight {
+		name = "messages without a connection"
+	}
+	return Limit{report.BoundCount{Name: name, Kind: "in flight", Limit: info.MaxInFlight}, InFlightBit}
 }
 
 // Omissions returns the expected number of states that are missed because of 64-bit fingerprints, which also limits the chance

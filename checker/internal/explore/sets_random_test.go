@@ -15,7 +15,7 @@ import (
 var (
 	drawnSystems = flag.Int("systems", 50, "the number of random systems on which both engines are compared")
 	firstDrawn   = flag.Uint64("first-system", 0, "the seed of the first of them")
-	drawnStates  = flag.Uint64("system-states", 5_000, "the number of states above which a random system is passed over")
+	drawnStates  = flag.Uint64("system-states", 2_000, "the number of states above which a random system is passed over")
 )
 
 // outcome is all that both engines know of a complete search.

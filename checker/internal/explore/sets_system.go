@@ -26,7 +26,10 @@ type renamedValue struct {
 }
 
 func newNumberedSystem(spec *Erased, s *interned) *numberedSystem {
-	return &numberedSystem{tupleWorker: s.Fork().(*internedWorker).w, spec: spec, renamed: map[renamedValue]uint32{}}
+	return &numberedSystem{
+		tupleWorker: s.Fork().(*internedWorker).w, spec: spec, renamed: map[renamedValue]uint32{},
+		calls: outlineCalls{isKept: map[outlineCall]bool{}, observed: map[role]bool{}},
+	}
 }
 
 func (n *numberedSystem) stateOf(state State) sets.State {
@@ -51,6 +54,23 @@ func (n *numberedSystem) tupleOf(s sets.State) *Tuple {
 	return t
 }
 
+// locatePanic is deferred to add the processes that the System was given to its panic. There is no single state to show.
+func (n *numberedSystem) locatePanic(processes ...uint32) {
+	p := recover()
+	if p == nil {
+		return
+	}
+	err := AsError(p)
+	if e, ok := err.(*ModelError); ok && e.site != nil && e.site.fields == nil {
+		e.site.during = panicContext(n.info, e.site.frames)
+		for _, id := range processes {
+			name := n.info.ProcessName(int(n.processes.At(id).position))
+			e.site.fields = append(e.site.fields, prefixedFields(name, n.sys.describeProcess(n.procs.At(id)))...)
+		}
+	}
+	panic(err)
+}
+
 // Info implements sets.System.
 func (n *numberedSystem) Info() *contract.Info { return n.info }
 
@@ -64,11 +84,13 @@ func (n *numberedSystem) Initial() (list []sets.State) {
 
 // Local implements sets.System.
 func (n *numberedSystem) Local(process uint32, b contract.Budget) ([]sets.Step, uint32) {
+	defer n.locatePanic(process)
 	return n.stepsOf(n.localList(process, b))
 }
 
 // Deliver implements sets.System.
 func (n *numberedSystem) Deliver(process, message uint32) ([]sets.Step, uint32) {
+	defer n.locatePanic(process)
 	return n.stepsOf(n.deliverList(process, message))
 }
 
@@ -103,7 +125,8 @@ func (n *numberedSystem) Outline(process uint32, of contract.Sight) uint32 {
 
 // Observe implements sets.System.
 func (n *numberedSystem) Observe(ghost uint32, actor int, old uint32, now sets.Processes) (uint32, contract.PropSet) {
-	n.noteCall(observeCall(ghost, actor, old, now[:n.size]))
+	defer n.locatePanic(now[actor])
+	n.noteObserve(ghost, actor, old, now[:n.size])
 	t := Tuple{tupleGhost: ghost}
 	var watched [contract.MaxProcesses]uint32
 	for i, id := range now[:n.size] {
@@ -114,7 +137,8 @@ func (n *numberedSystem) Observe(ghost uint32, actor int, old uint32, now sets.P
 
 // CheckOne implements sets.System.
 func (n *numberedSystem) CheckOne(process, ghost uint32) contract.PropSet {
-	n.noteCall(outlineCall{method: "CheckOne", ghost: ghost, arguments: [maxArguments]argument{{process, contract.SightChecked}}})
+	defer n.locatePanic(process)
+	n.calls.ones = append(n.calls.ones, [2]uint32{process, ghost})
 	violated := n.sys.checkOne(n.outlineOf(process, contract.SightChecked), n.ghosts.At(ghost))
 	n.bits.require("CheckOne", violated, none)
 	return violated
@@ -122,7 +146,8 @@ func (n *numberedSystem) CheckOne(process, ghost uint32) contract.PropSet {
 
 // CheckPair implements sets.System.
 func (n *numberedSystem) CheckPair(a, b uint32) contract.PropSet {
-	n.noteCall(outlineCall{method: "CheckPair", arguments: [maxArguments]argument{{a, contract.SightChecked}, {b, contract.SightChecked}}})
+	defer n.locatePanic(a, b)
+	n.calls.pairs = append(n.calls.pairs, [2]uint32{a, b})
 	violated := n.sys.checkPair(n.outlineOf(a, contract.SightChecked), n.outlineOf(b, contract.SightChecked))
 	n.bits.require("CheckPair", violated, none)
 	return violated
