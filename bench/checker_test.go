@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"flag"
 	"fmt"
 	"runtime"
 	"testing"
@@ -8,6 +9,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/checker"
+	"github.com/quorate/quorate/checker/gate"
+	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/internal/shared/cputime"
+	"github.com/quorate/quorate/spec/composed"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/spec/kraft/models"
 )
@@ -39,4 +44,28 @@ func BenchmarkStates(b *testing.B) {
 			})
 		}
 	}
+}
+
+var enginesModel = flag.String("engines.model", "five-concerns-crash-record", "the model of spec/composed that BenchmarkEngines checks")
+
+// BenchmarkEngines checks one model by listing its states, with one worker, and then by sets.
+func BenchmarkEngines(b *testing.B) {
+	listed, err := gate.Find([]*module.Module{composed.Module()}, *enginesModel)
+	require.NoError(b, err)
+	bySets, err := listed.With(module.Settings("sets=true"))
+	require.NoError(b, err)
+	cpuOf := func(c *gate.Case) float64 {
+		before := cputime.Used()
+		res, err := c.Run(module.Variant{}, checker.Options{Workers: 1}, false)
+		require.NoError(b, err)
+		must(b, res.Status == checker.Holds && res.Distinct == listed.Distinct, "%v with %d states, pinned %d", res.Status, res.Distinct, listed.Distinct)
+		return (cputime.Used() - before).Seconds()
+	}
+	var ofList, ofSets float64
+	for b.Loop() {
+		ofList, ofSets = ofList+cpuOf(listed), ofSets+cpuOf(bySets)
+	}
+	b.ReportMetric(ofList/float64(b.N), "listed-cpu-s")
+	b.ReportMetric(ofSets/float64(b.N), "sets-cpu-s")
+	b.ReportMetric(ofList/ofSets, "listed/sets")
 }

@@ -1,6 +1,6 @@
 package contract
 
-// MaxProcesses and MaxMessages bound a System. With seven processes, five messages fit.
+// MaxProcesses and MaxMessages bound a System. With seven processes, five messages fit. [Info.AnyInFlight] allows more.
 const (
 	MaxProcesses = 7
 	MaxMessages  = 6

@@ -389,6 +389,10 @@ Model_lost_disk ==
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
      formed |-> FALSE, beginsStatic |-> FALSE]
 
+\* plain is omitted: the TLA+ version does not support AnyInFlight.
+
+\* plain-crash is omitted: the TLA+ version does not support AnyInFlight.
+
 \* a third voter joins two, from empty disks: the first leader writes the set, and a candidate may be unknown to those who vote for it.
 Model_add_voter ==
     [voters |-> 2, observers |-> 1, preVote |-> {}, epochs |-> 3, stand |-> <<{1, 2}, {1, 3}, {1, 3}>>,
@@ -1152,6 +1156,8 @@ Model_kafka4 ==
      formed |-> TRUE, beginsStatic |-> FALSE]
 
 \* kafka4-three-epochs is omitted: the TLA+ version does not support Start.
+
+\* kafka4-messages is omitted: the TLA+ version does not support AnyInFlight.
 
 \* five voters: another leader is elected and commits, while the first does not know it.
 Model_five_failover ==

@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/checker/report"
 	"github.com/quorate/quorate/spec/composed"
 	"github.com/quorate/quorate/spec/kraft/live"
+	"github.com/quorate/quorate/spec/kraft/models"
 )
 
 // This file has the two complete lists of the report: the guarantees, and the simplifications of the five-subject models.
@@ -48,26 +49,31 @@ func fiveSubjects(g *gate.Gate) (list runs) {
 	return slices.DeleteFunc(list, func(r run) bool { return len(r.Of) < len(composed.Five) })
 }
 
-// writeSimplifications lists what those models omit. A sentence names its models, unless it applies to all.
+// writeSimplifications lists what those models and the plain one omit. A sentence names its models, unless it applies to all.
 func writeSimplifications(w io.Writer, g *gate.Gate) error {
+	plain, _ := models.ModelNamed(plainModel)
+	fmt.Fprintf(w, "\nEvery simplification of the model %s:\n", plainModel)
+	for _, sentence := range plain.Hides() {
+		writeItem(w, sentence)
+	}
 	var sentences, all []string
-	models := map[string][]string{}
+	modelsWith := map[string][]string{}
 	for _, r := range fiveSubjects(g) {
 		subject, err := r.New(module.Variant{})
 		if err != nil {
 			return fmt.Errorf("model %s: %w", r.Name, err)
 		}
 		for _, sentence := range subject.Info().Hides {
-			if models[sentence] == nil {
+			if modelsWith[sentence] == nil {
 				sentences = append(sentences, sentence)
 			}
-			models[sentence] = append(models[sentence], r.Name)
+			modelsWith[sentence] = append(modelsWith[sentence], r.Name)
 		}
 		all = append(all, r.Name)
 	}
 	fmt.Fprintf(w, "\nEvery simplification of the models of all five subjects\n(%s):\n", strings.Join(all, ", "))
 	for _, sentence := range sentences {
-		if only := models[sentence]; len(only) < len(all) {
+		if only := modelsWith[sentence]; len(only) < len(all) {
 			sentence += " [" + strings.Join(only, ", ") + "]"
 		}
 		writeItem(w, sentence)

@@ -70,6 +70,7 @@ func contents(m *kraft.Model) (has, lacks []string) {
 		{int(m.Records), "client's record", "client's records"},
 		{int(m.Crashes), "crash", "crashes"},
 		{int(m.Snapshots), "snapshot", "snapshots"},
+		{int(m.Resigns), "resignation", "resignations"},
 		{int(m.Adds + m.Removes), "voter change", "voter changes"},
 		{int(m.Late), "duplicated message", "duplicated messages"},
 	} {
@@ -134,7 +135,9 @@ func fiveText(g *gate.Gate) string {
 		}
 		texts = append(texts, fmt.Sprintf("%s; no %s.", joined(has, "and"), joined(lacks, "or")))
 	}
-	return "All five, with an observer and a message on every connection:\n- " + strings.Join(texts, "\n- ")
+	return "All five subjects together, with a message on every connection, and an observer whose requests for the cluster id " +
+		"are answered at once:\n- " +
+		strings.Join(texts, "\n- ")
 }
 
 // joined joins words as in a sentence.

@@ -28,6 +28,13 @@ var notInSwarm = map[string]string{
 	"election unexcused":     "fails by design",
 	"composed epochs":        "the base names the candidates of two",
 	"composed in-flight":     "all exchanges are single steps",
+	"composed immediate":     "all exchanges are single steps; the long walks delay messages",
+	"composed silent":        "all exchanges are single steps; the long walks delay messages",
+	"composed any-in-flight": "all exchanges are single steps; the long walks delay messages",
+	"composed stand":         "the base names the candidates of two epochs; in the long walks, any voter stands",
+	"composed merge-flush":   "removes behaviours",
+	"election any-in-flight": "the swarm raises in-flight, and the long walks delay many more messages",
+	"users any-in-flight":    "delayed raises the limit instead",
 	"composed no-election":   "removes behaviours",
 	"composed no-commit":     "removes behaviours",
 	"composed no-bootstrap":  "removes behaviours",
@@ -51,6 +58,9 @@ func TestSwarmsSetEveryConstant(t *testing.T) {
 		require.True(t, ok, m.Name)
 		settings := module.Settings(strings.Join(slices.Concat(m.Swarm.Features...), " "))
 		for _, v := range base.Values() {
+			if v.Name == "sets" { // it selects an engine, and a swarm only walks
+				continue
+			}
 			set := slices.ContainsFunc(settings, func(s module.Setting) bool { return s.Name == v.Name })
 			assert.Equal(t, notInSwarm[m.Name+" "+v.Name] == "", set, "add %s to the swarm of %s, or to notInSwarm", v.Name, m.Name)
 		}

@@ -47,7 +47,7 @@ endif
 
 # A part has one double-colon rule for each check, so that make -k continues after a failure.
 deep-models:: build; bin/quorate check -deep -details $(call size,,-module sessions -swarm-effort 1)
-deep-models:: build; $(WHOLE) bin/quorate check -model five-concerns-three-crash-record -set crashing=A,C -mem 14G
+deep-models:: build; $(WHOLE) bin/quorate check -model five-concerns-three-crash-record -set crashing=all -set sets=true
 deep-models:: build; bin/quorate live -model live-kafkasql-a-lock -set unread=$(call size,6,3)
 deep-models:: build; $(WHOLE) bin/quorate bugs
 deep-models:: build; bin/quorate prove $(call size,-deep,election-safety)

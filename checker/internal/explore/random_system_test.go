@@ -194,9 +194,14 @@ func (s *drawnSystem) CheckOne(p *drawnProcess, g *drawnGhost) contract.Props {
 func (s *drawnSystem) CheckPair(a, b *drawnProcess) contract.Props {
 	x, y := a.Phase&drawnSights[contract.SightChecked], b.Phase&drawnSights[contract.SightChecked]
 	if s.isSymmetric {
-		x, y = max(x, y), min(x, y)
+		return drawnPair.If(x+y > 0 && s.dice('2', max(x, y), min(x, y)).Uint64N(s.rarity) == 0)
 	}
-	return drawnPair.If(x > 0 && s.dice('2', s.name(a.Name), x, s.name(b.Name), y).Uint64N(s.rarity) == 0)
+	// Only one pair can fail, so that no other hides a pair that the search has left out.
+	dice := s.dice('p')
+	first := dice.IntN(len(s.info.Processes) - 1)
+	second := first + 1 + dice.IntN(len(s.info.Processes)-1-first)
+	isThePair := int(a.Name) == first && int(b.Name) == second
+	return drawnPair.If(isThePair && x > 0 && s.dice('2', x, y).Uint64N(2+s.rarity/40) == 0)
 }
 
 func (s *drawnSystem) Interchangeable() [][]uint8 {

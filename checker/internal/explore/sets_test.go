@@ -164,6 +164,25 @@ func TestCounterexampleWithMoreMessagesThanATupleHolds(t *testing.T) {
 	}
 }
 
+func TestSetsCheckEachProcessAndEachPair(t *testing.T) {
+	const processes = 4
+	for first := range uint8(processes) {
+		for second := first; second < processes; second++ {
+			s := newCounters(processes, 2)
+			if first == second {
+				s.one = func(p *counter, _ uint8) bool { return p.Name == first && p.Count == 2 }
+			} else {
+				s.pair = func(a, b *counter) bool {
+					return *a == counter{Name: first, Count: 2} && *b == counter{Name: second, Count: 1}
+				}
+			}
+			r, err := Run(Interned(s), Options{SkipValidation: true})
+			require.NoError(t, err)
+			assert.True(t, r.Caught(), "processes %d and %d", first, second)
+		}
+	}
+}
+
 func TestSetsRefuseAnOutlineThatHidesAViolation(t *testing.T) {
 	observeAll := func(_ *counter, step *contract.Step[counter, greeting]) { step.Observe = true }
 	for name, mistake := range map[string]func(*counters){

@@ -103,3 +103,16 @@ func TestWorkerNumbersMoreThan32Bits(t *testing.T) {
 		require.Len(t, trace, s.depth)
 	}
 }
+
+func TestLargeSearchWithAMemoryBudgetWarnsOfItsWidth(t *testing.T) {
+	for largeFrom, warnings := range map[uint64]int{100: 1, 1 << 20: 0} {
+		r, err := Run(NewGrid(sample.Grid{Side: 12}), Options{KeepGoing: true, Mem: 1 << 26, Dir: t.TempDir(), largeFrom: largeFrom})
+		require.NoError(t, err)
+		require.Len(t, r.Warnings, warnings)
+	}
+}
+
+// Among 2^32 states there are 2^63 pairs, of which one in 2^64 collides.
+func TestOmissionsCountEachPairOnce(t *testing.T) {
+	require.InDelta(t, 0.5, Omissions(1<<32), 1e-9)
+}

@@ -16,7 +16,7 @@ var covered = []string{
 	"adds", "removes", "updates", "changing", "begins-static", "snapshots", "snapshot-parts",
 	"in-flight", "immediate", "silent", "formed", "merge-flush", "slow-flush", "queue", "stays-down",
 	"bootstrap", "check-quorum", "park", "pipeline", "rejoins", "settles", "omits-leader", "skips-epochs",
-	"asks-others", "slow-snapshots", "overlap-reads", "start", "lost-records", "damaged",
+	"asks-others", "slow-snapshots", "overlap-reads", "start", "lost-records", "damaged", "any-in-flight", "sets",
 }
 
 // uncovered lists the other constants. A model that sets one is usually outside the proof.

@@ -12,6 +12,8 @@ var kafka4Models = []kraft.Model{
 		kafka4Settings+"stand=A/C changing=A"),
 	deep(from("kafka4-three-epochs", "the same over three epochs, after a leader was deposed with an uncommitted removal",
 		kafka4Settings+"start=uncommitted-remove epochs=3 stand=A/C/A")),
+	deep(from("kafka4-messages", "the same as kafka4, where each message is a step, and every connection may carry one",
+		kafka4Settings+"stand=A/C changing=A immediate=none silent=none any-in-flight=true sets=true")),
 }
 
 // fiveVoters lists the models in which five voters change their leader.
