@@ -20,6 +20,10 @@ var plainModels = []Model{
 		Name: "five-concerns-plain-crash", Why: "the same as five-concerns-plain, with a crash of any node",
 		Voters: 3, Crashes: 1, Deep: true,
 	}),
+	plain(kraft.Model{
+		Name: "five-concerns-plain-record", Why: "the same as five-concerns-plain, with a client's record",
+		Voters: 3, Records: 1, Deep: true,
+	}),
 }
 
 // plain completes a model with an observer, two epochs and a snapshot. Its standbys replay nothing until they lead, and its
