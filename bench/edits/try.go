@@ -158,7 +158,7 @@ func walk(m *kraft.Model, edits int, long time.Duration) (*reach, error) {
 // reached returns the Sometimes properties that were reached and the actions that were taken.
 func reached(res *checker.Result) (list []string) {
 	for _, a := range res.Actions {
-		if a.Fired+a.Within > 0 {
+		if a.Taken() {
 			list = append(list, "action "+a.Name)
 		}
 	}

@@ -96,7 +96,7 @@ the same command then resumes after a failure.`,
 			if !models.named() && f.release != "" {
 				list = c.withNames(list)
 			}
-			return checkAll(cmd, list, f, &c, models.named())
+			return checkAll(cmd, list, f, &c, models)
 		},
 	}
 	f.register(cmd)
@@ -155,7 +155,7 @@ func (c *checkFlags) withNames(list []*gate.Case) []*gate.Case {
 }
 
 // checkAll checks the models in turn. The worst result determines the exit code; a violation is worse than a limit.
-func checkAll(cmd *cobra.Command, list []*gate.Case, f *runFlags, c *checkFlags, named bool) error {
+func checkAll(cmd *cobra.Command, list []*gate.Case, f *runFlags, c *checkFlags, models *modelFlags) error {
 	opt := f.options(cmd)
 	opt.Properties, opt.KeepGoing, opt.Projected, opt.Explain = c.properties, c.keepGoing, c.projected, c.explain
 	if err := c.explore.set(&opt); err != nil {
@@ -168,12 +168,20 @@ func checkAll(cmd *cobra.Command, list []*gate.Case, f *runFlags, c *checkFlags,
 	var other error // the error from a model that lacks this variant
 	for _, e := range list {
 		f.store.forModel(&opt, e.Name, len(list))
-		code, err := checkOne(cmd, e, f, c, opt)
+		// A pattern may match models of both engines, and an option may suit only one.
+		isMatched := len(list) > 1 && e.Distinct > 0 && !slices.Contains(models.names, e.Name)
+		code, err := Holds, c.listsStates(e, isMatched)
+		if err == nil {
+			code, err = checkOne(cmd, e, f, c, opt)
+		}
 		switch {
+		case errors.Is(err, report.ErrBeyondSets) && isMatched:
+			other = cmp.Or(other, err)
+			fmt.Fprintf(cmd.ErrOrStderr(), "%s: not checked: %v\n", f.program.Name, err)
 		case err == nil:
 			done++
 			worst = worst.Worse(code)
-		case errors.Is(err, module.ErrNoVariant) && !named:
+		case errors.Is(err, module.ErrNoVariant) && !models.named():
 			other = cmp.Or(other, err)
 		default:
 			return err
@@ -197,6 +205,15 @@ func checkAll(cmd *cobra.Command, list []*gate.Case, f *runFlags, c *checkFlags,
 		}
 	}
 	return f.output.End(worst)
+}
+
+// listsStates returns an error if a question would list the states of a model that has too many, although the user has not
+// named that model.
+func (c *checkFlags) listsStates(e *gate.Case, isMatched bool) error {
+	if isMatched && (c.why != "" || len(c.explore.witness) > 0) && e.BySets() {
+		return fmt.Errorf("%s is %w -why and -witness", e.Name, report.ErrBeyondSets)
+	}
+	return nil
 }
 
 // unreachedInAll returns the goals that no run reached. It returns nothing unless all models of the module, except

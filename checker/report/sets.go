@@ -2,11 +2,15 @@ package report
 
 import (
 	"encoding/json"
+	"errors"
 	"math"
 	"slices"
 )
 
 // This file has what differs in the result of a search by sets, which knows fewer figures than one that lists states.
+
+// ErrBeyondSets is wrapped by the error for an option that a search by sets cannot honour.
+var ErrBeyondSets = errors.New("searched by sets, which does not support")
 
 // Taken reports whether some step has the action.
 func (a ActionCount) Taken() bool { return a.Occurs || a.Fired+a.Within > 0 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
@@ -63,4 +64,25 @@ func TestExitCodesOfSets(t *testing.T) {
 		assert.Equal(t, c.code, code, c.args)
 		assert.Contains(t, stdout+stderr, c.says)
 	}
+}
+
+// Commands that were written before some models were searched by sets may select those by a pattern.
+func TestPatternPassesOverModelsThatRefuseAnOption(t *testing.T) {
+	for _, option := range [][]string{{"-order", "dfs"}, {"-witness", "SnapshotTaken"}} {
+		_, stdout, stderr := quorate(append([]string{"check", "-model", "single", "-model", "pla?n"}, option...)...)
+		assert.Contains(t, stdout, "single: ")
+		assert.Contains(t, stderr, "not checked: plain is searched by sets, which does not support")
+	}
+	code, _, _ := quorate("check", "-model", "single", "-model", "pla?n", "-order", "dfs")
+	assert.Equal(t, exitHolds, code)
+	code, _, _ = quorate("check", "-model", "single", "-model", "plain", "-order", "dfs")
+	assert.Equal(t, exitUsage, code, "the model was named")
+}
+
+func TestCampaignChecksAModelBySets(t *testing.T) {
+	plan := filepath.Join(t.TempDir(), "plan.toml")
+	text := fmt.Sprintf("[[check]]\nmodels = [\"small\"]\nflags = [\"-file\", %q]\n", write(t, smallBySets))
+	require.NoError(t, os.WriteFile(plan, []byte(text), 0o666))
+	code, stdout, stderr := quorate("campaign", "run", plan, "-out", t.TempDir())
+	assert.Equal(t, exitHolds, code, stdout+stderr)
 }

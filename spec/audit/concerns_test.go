@@ -76,7 +76,7 @@ func TestConcerns(t *testing.T) {
 				}
 				assert.NotContains(t, res.Never(), m.Meets, "%s: the concerns never interact", m.Name)
 				for _, a := range res.Actions {
-					fired[a.Name] = fired[a.Name] || a.Fired+a.Within > 0
+					fired[a.Name] = fired[a.Name] || a.Taken()
 				}
 				if m.Unsafe == "" {
 					assert.Empty(t, violated, m.Name)

@@ -106,6 +106,10 @@ func (r *Runner) advance(ctx context.Context, res *result, checkpoint string) er
 	}
 	var stdout, stderr bytes.Buffer
 	code := r.Programs[line[0]](ctx, args, &stdout, &stderr)
+	if j.Kind == kindCheck && strings.Contains(stderr.String(), report.ErrBeyondSets.Error()) { // such a job begins again after an interruption
+		stderr.Reset()
+		code = r.Programs[line[0]](ctx, args[:slices.Index(args, "-checkpoint")], &stdout, &stderr)
+	}
 	if code == 0 || code == 1 || code == 3 {
 		if err := read(json.NewDecoder(&stdout), code); err == nil {
 			return nil
@@ -165,7 +169,7 @@ func (r *result) coverSearch(s *search) {
 		}
 	}
 	for _, a := range s.Actions {
-		mark(s.Module+": actions", a.Name, a.Fired+a.Within > 0)
+		mark(s.Module+": actions", a.Name, a.Taken())
 	}
 	for _, p := range s.Properties {
 		if p.Kind == "sometimes" {

@@ -52,6 +52,20 @@ type schedule struct {
 
 // Take takes one walk. watch, if not nil, is called with its constants after each step.
 func Take(o module.WalkOptions, watch func(*kraft.Model, *Step)) (*module.Walk, error) {
+	s, err := runSchedule(o, watch)
+	if err != nil {
+		return nil, err
+	}
+	walk := &s.result
+	walk.Steps, walk.Reached, walk.Violated = len(s.events), s.reached, s.violated
+	if o.Describe && walk.Panic == nil {
+		describe(walk, s.sys, s.events, !o.Raw)
+	}
+	return walk, nil
+}
+
+// runSchedule draws the settings of a walk, and takes its steps.
+func runSchedule(o module.WalkOptions, watch func(*kraft.Model, *Step)) (*schedule, error) {
 	v, err := variantOf(o.Variant)
 	if err != nil {
 		return nil, err
@@ -74,12 +88,7 @@ func Take(o module.WalkOptions, watch func(*kraft.Model, *Step)) (*module.Walk, 
 		}
 		s.checkProgress()
 	})
-	walk := &s.result
-	walk.Steps, walk.Reached, walk.Violated = len(s.events), s.reached, s.violated
-	if o.Describe && walk.Panic == nil {
-		describe(walk, s.sys, s.events, !o.Raw)
-	}
-	return walk, nil
+	return s, nil
 }
 
 func (s *schedule) checkProgress() {

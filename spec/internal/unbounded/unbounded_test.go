@@ -1,6 +1,7 @@
 package unbounded
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -53,6 +54,23 @@ func TestCounterexampleIsShortened(t *testing.T) {
 		search.First = v.Behaviour + 1
 	}
 	t.Error("no counterexample has fewer than 40 steps")
+}
+
+// This holds of every walk, whatever it has drawn.
+func TestNoEventOfAShortenedWalkCanBeLeftOut(t *testing.T) {
+	r := walks(t, "KAFKA-10533", simulate.Options{Behaviours: defaultWalks, Properties: []string{"CommittedStable"}, Raw: true})
+	require.Len(t, r.Violations, 1)
+	property := contract.PropSet{First: kraft.CommittedStable}
+	options := module.WalkOptions{Seed: 1, Number: r.Violations[0].Behaviour, Variant: module.Variant{Mutation: "KAFKA-10533"}, Properties: property}
+	s, err := runSchedule(options, nil)
+	require.NoError(t, err)
+	short := shorten(s.sys, s.events, property.Lowest())
+	require.NotNil(t, replay(s.sys, short, property.Lowest()))
+	for from := range short {
+		for to := from + 1; to < len(short); to++ {
+			assert.Nil(t, replay(s.sys, slices.Concat(short[:from], short[to:]), property.Lowest()), "without events %d to %d", from, to-1)
+		}
+	}
 }
 
 func TestWalksFindLackOfProgress(t *testing.T) {

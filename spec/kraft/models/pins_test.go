@@ -53,7 +53,7 @@ func TestPins(t *testing.T) {
 		if m.Unsafe == live.SettlesProperty.Name { // the property adds no state, so the other models leave it to quorate check
 			system = checker.Interned(live.WithSettling(plain))
 		}
-		res, err := checker.Run(system, checker.Options{Projected: true, KeepGoing: true})
+		res, err := checker.Run(system, checker.Options{Projected: !m.Sets, KeepGoing: true})
 		require.NoError(t, err, m.Name)
 		got := kraft.Pin{Distinct: res.Distinct, Projected: res.Projected, Depth: res.Depth}
 		lines = append(lines, line(m.Name, got))
