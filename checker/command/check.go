@@ -91,7 +91,9 @@ the same command then resumes after a failure.`,
 				return err
 			}
 			if !models.named() && f.mutate == "" && !c.deep {
-				list = slices.DeleteFunc(list, func(e *gate.Case) bool { return e.Deep })
+				// A variant has no pin, so it cannot use symmetry by default. Without that, a model by sets is large too.
+				isVaried := f.variant() != (module.Variant{})
+				list = slices.DeleteFunc(list, func(e *gate.Case) bool { return e.Deep || isVaried && e.BySets() })
 			}
 			if !models.named() && f.release != "" {
 				list = c.withNames(list)

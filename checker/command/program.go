@@ -148,7 +148,7 @@ func (p *Program) Command() *cobra.Command {
 		Long: p.Short + `.
 
 The model checker visits every reachable state of small models, and
-shows the shortest counterexample to each violated property.
+shows a short counterexample to each violated property.
 
 Exit codes: 0 properties hold, 1 a property is violated, 2 usage, input or I/O error,
 3 inconclusive: a limit was reached.`,

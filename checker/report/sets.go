@@ -31,8 +31,9 @@ func (a ActionCount) MarshalJSON() ([]byte, error) {
 	}
 	return json.Marshal(struct {
 		plain
-		Fired *uint64 `json:"fired"`
-	}{plain: plain(a)})
+		Fired  *uint64 `json:"fired"`
+		Occurs bool    `json:"occurs"`
+	}{plain: plain(a), Occurs: a.Occurs})
 }
 
 // MarshalJSON writes an unknown count as null.
@@ -44,7 +45,8 @@ func (b BoundCount) MarshalJSON() ([]byte, error) {
 	return json.Marshal(struct {
 		plain
 		States *uint64 `json:"states"`
-	}{plain: plain(b)})
+		Occurs bool    `json:"occurs"`
+	}{plain: plain(b), Occurs: b.Occurs})
 }
 
 // StatesText formats a number of states. A search by sets may find more than 64 bits can count, and then stops counting.
@@ -73,7 +75,11 @@ func occurrence(occurs bool, participle string) string {
 }
 
 func (p *Printer) totalsOfSets(r *Result) {
-	p.Line("  %s distinct states, searched by sets", StatesText(r.Distinct))
+	if r.LimitedBy == "" {
+		p.Line("  %s distinct states, searched by sets", StatesText(r.Distinct))
+	} else {
+		p.Line("  %s distinct states in the sets that were finished", StatesText(r.Distinct))
+	}
 	if r.Symmetry > 1 {
 		p.Line("  with symmetry (%s permutations); the count includes every renamed state", Thousands(uint64(r.Symmetry)))
 	}
@@ -87,6 +93,9 @@ func (p *Printer) totalsOfSets(r *Result) {
 func (p *Printer) notesOnSets(r *Result) {
 	if len(r.Violations) > 0 {
 		p.Line("  a counterexample from sets is shortened, but a shorter one may exist")
+	}
+	if r.Status == Holds && r.Stuck > 0 && len(r.StuckTrace) == 0 {
+		p.Line("  no path to a stuck state is shown, since it would take too many steps or too much memory to find")
 	}
 	if r.LimitedBy == "memory" {
 		p.Line("  the sets do not fit into the memory budget, and cannot go to disk: raise -mem, try -symmetry, or lower a bound")

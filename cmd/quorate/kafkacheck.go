@@ -19,6 +19,7 @@ import (
 	"github.com/quorate/quorate/spec/audit"
 	"github.com/quorate/quorate/spec/bootstrap"
 	"github.com/quorate/quorate/spec/kraft"
+	"github.com/quorate/quorate/spec/kraft/models"
 )
 
 func newKafkaBugs() *cobra.Command {
@@ -116,7 +117,7 @@ func checkReleased(cmd *cobra.Command, version string, bugs bool, only string) e
 		return err
 	}
 	explored, violated := 0, 0
-	for _, table := range []*verdictTable{replicaTable(), bootstrapTable()} {
+	for _, table := range []*verdictTable{replicaTable(only), bootstrapTable()} {
 		if err := table.explore(cmd, variant, only); err != nil {
 			return err
 		}
@@ -159,10 +160,14 @@ type verdictTable struct {
 	tested     map[string]bool
 }
 
-func replicaTable() *verdictTable {
+// replicaTable has the standing models, and a model by sets only if it is the named one.
+func replicaTable(only string) *verdictTable {
 	t := &verdictTable{heading: "property", properties: kraft.AllProperties, omitted: "LinearizableRead"}
 	for _, m := range standingModels() {
 		t.models = append(t.models, m.Name)
+	}
+	if m, ok := models.ModelNamed(only); ok && m.Sets {
+		t.models = append(t.models, only)
 	}
 	return t
 }

@@ -242,13 +242,16 @@ func witnesses(goals []string, opt checker.Options) (list []behaviour, err error
 	return nil, fmt.Errorf("no model reaches %v", goals)
 }
 
+// deepWithVoterChanges lists deep models that matter for Kafka's rules, which differ most in changes of the voters.
+var deepWithVoterChanges = []string{"kafka4-three-epochs", "voters-messages"}
+
 // standingModels returns the safe models that quorate check explores, that catch a mutation, or that were generated for
 // a few constants, the smallest first. It leaves out those whose states are too many to list.
 func standingModels() (list []*kraft.Model) {
 	for i := range models.Models {
 		m := &models.Models[i]
 		catches := slices.ContainsFunc(models.Mutations, func(mu kraft.Mutation) bool { return mu.Model == m.Name })
-		isStanding := !m.Deep || catches || models.Generated(m)
+		isStanding := !m.Deep || catches || models.Generated(m) || slices.Contains(deepWithVoterChanges, m.Name)
 		if isStanding && m.Unsafe == "" && !m.Pipeline && !m.OverlapReads && !m.Sets {
 			list = append(list, m)
 		}

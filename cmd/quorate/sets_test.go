@@ -39,6 +39,7 @@ func TestSetsPrintNoUnknownFigure(t *testing.T) {
 	for _, result := range []map[string]any{single, all.Runs[0]} {
 		assert.Subset(t, result, map[string]any{"model": "small", "order": "sets", "generated": nil, "depth": nil, "widest": nil})
 		assert.Contains(t, result["actions"], map[string]any{"name": "BecomeLeader", "fired": nil, "uncounted": true, "occurs": true})
+		assert.Contains(t, result["actions"], map[string]any{"name": "Crash", "fired": nil, "uncounted": true, "occurs": false})
 	}
 }
 

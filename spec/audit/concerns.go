@@ -19,7 +19,7 @@ type size struct{ models, deep, guarantees, goals, mutations int }
 
 // sizes pins the size of each concern, so that a lost model or property is detected.
 var sizes = map[string]size{
-	"election":   {models: 18, deep: 6, guarantees: 4, goals: 13, mutations: 7},
+	"election":   {models: 19, deep: 6, guarantees: 4, goals: 13, mutations: 7},
 	"commit":     {models: 31, deep: 148, guarantees: 10, goals: 12, mutations: 31},
 	"bootstrap":  {models: 17, deep: 3, guarantees: 22, goals: 26, mutations: 37},
 	"snapshot":   {models: 12, deep: 48, guarantees: 5, goals: 13, mutations: 12},
@@ -39,7 +39,8 @@ var moduleConcern = map[string]string{"bootstrap": "bootstrap", "clusterid": "cl
 func modelsOf(concern string) (list []*module.Model) {
 	for _, m := range Specifications {
 		for i := range m.Models {
-			if moduleConcern[m.Name] == concern || m == replication() && m.Models[i].Topic == concern {
+			isOfTopic := m.Models[i].Topic == concern || m.Models[i].Name == plainModel && concern == "election" // it has both
+			if moduleConcern[m.Name] == concern || m == replication() && isOfTopic {
 				list = append(list, &m.Models[i])
 			}
 		}

@@ -55,7 +55,8 @@ func plainText(g *gate.Gate) (string, error) {
 	}
 	has, lacks := contents(m)
 	return fmt.Sprintf("Election and commit are safe in every order of events of the plainest model, in all %s states. It has %s. "+
-		"Any voter may stand, each connection may carry a message or lose it, and a write is flushed in a later step. It has no %s.",
+		"Any voter may stand, each connection may carry a message or lose it, and a write is flushed in a later step. Among other things, "+
+		"it has no %s.",
 		gate.Count(passed.states()), joined(has, "and"), joined(lacks, "or")), nil
 }
 
@@ -100,8 +101,8 @@ func othersText(g *gate.Gate) string {
 			counts = append(counts, fmt.Sprint(n, " ", s.does))
 		}
 	}
-	return fmt.Sprintf("Other models have those, but take shortcuts. Of the %d with three or more voters, %s. "+
-		"The rows of bootstrap and cluster id are on an abstract log.", len(others), joined(counts, "and"))
+	return fmt.Sprintf("Other models add those, mostly at the price of shortcuts. Of the %d with three or more voters, %s.",
+		len(others), joined(counts, "and"))
 }
 
 // constantsOf returns the constants of one of KRaft's runs, which may be of a derived model.

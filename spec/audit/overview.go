@@ -29,11 +29,12 @@ const (
 	overviewRow   = "%-12s%-56s%21s\n"
 	overviewWidth = 100
 	overviewNotes = `
-make prove proves the five guarantees for any size, on a simplified specification. They assume that
-a disk keeps what was flushed, or that its node notices the loss. No voter may return with an old
-copy of its disk, and one with a new disk must join as a new voter. Once faults stop and some node
-can win, a leader is elected. That is not proved, but was checked in small models with shortcuts:
-exhaustively with one sole candidate, and otherwise in one fixed order of events.
+The rows of bootstrap and cluster id use an abstract log. make prove proves the five guarantees for
+any size, on a simplified specification. They assume that a disk keeps what was flushed, or that its
+node notices the loss. No voter may return with an old copy of its disk, and one with a new disk
+must join as a new voter. Once faults stop and some node can win, a leader is elected. That is not
+proved, but was checked in small models with shortcuts: exhaustively with one sole candidate, and
+otherwise in one fixed order of events.
 
 `
 )
@@ -54,7 +55,9 @@ func writeOverview(w io.Writer, g *gate.Gate) error {
 		return fmt.Errorf("%w: correct spec/audit/exhausted.go", err)
 	}
 	fmt.Fprintln(w, "Overview")
-	paragraph(plain + " " + othersText(g))
+	paragraph(plain)
+	fmt.Fprintln(w)
+	paragraph(othersText(g))
 	paragraph(fiveText(g))
 	fmt.Fprintln(w)
 	fmt.Fprintf(w, overviewRow, "subject", "main guarantee", "states of its models")

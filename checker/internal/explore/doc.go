@@ -23,6 +23,6 @@
 // dfs.go explores depth first. walker.go takes steps for the other searches: nearest.go (several counterexamples),
 // shrink.go, and package simulate.
 //
-// The counterexamples of a breadth-first search are as short as possible. The numbers of states and steps, the depth and the counts per action do
-// not depend on the number of workers.
+// The counterexamples of a breadth-first search are as short as possible. The numbers of states and steps, the depth
+// and the counts per action do not depend on the number of workers.
 package explore

@@ -30,6 +30,7 @@ func startSurvey(spec *Erased, opt Options, what string) (*survey, func(), error
 	if err != nil {
 		return nil, nil, err
 	}
+	noteListing(w.Info, &opt)
 	s := newSurvey(w, ContextOf(&opt), opt.MaxDistinct)
 	s.depthLimit = opt.MaxDepth
 	began := time.Now()

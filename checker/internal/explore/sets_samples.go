@@ -1,6 +1,7 @@
 package explore
 
 import (
+	"context"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -79,8 +80,8 @@ func (s *sampler) pick() *Child {
 	}
 }
 
-// test panics unless the walked states, and some that it draws, agree with a complete search.
-func (s *sampler) test(search *sets.Search, found *sets.Found) *report.Samples {
+// test panics unless the walked states, and some that it draws, agree with a complete search. It returns early once ctx has ended.
+func (s *sampler) test(ctx context.Context, search *sets.Search, found *sets.Found) *report.Samples {
 	for _, state := range s.walked {
 		if !search.Contains(state) {
 			panic(s.disagreement(state, "the sets lack this state of a random walk"))
@@ -92,7 +93,7 @@ func (s *sampler) test(search *sets.Search, found *sets.Found) *report.Samples {
 		draws = drawsPerKey * int(found.States)
 	}
 	keys := s.random.Perm(search.Keys())
-	for i := range draws {
+	for i := 0; i < draws && ctx.Err() == nil; i++ {
 		s.testState(search, found, search.Draw(keys[i%len(keys)], s.random))
 	}
 	return &report.Samples{Walked: len(s.walked), Drawn: draws}

@@ -25,10 +25,10 @@ type renamedValue struct {
 	id   uint32
 }
 
-func newNumberedSystem(spec *Erased, s *interned) *numberedSystem {
+func newNumberedSystem(spec *Erased, s *interned, validates bool) *numberedSystem {
 	return &numberedSystem{
 		tupleWorker: s.Fork().(*internedWorker).w, spec: spec, renamed: map[renamedValue]uint32{},
-		calls: outlineCalls{isKept: map[outlineCall]bool{}, observed: map[role]bool{}},
+		calls: outlineCalls{isOn: validates && s.sys.outline != nil},
 	}
 }
 
@@ -126,7 +126,7 @@ func (n *numberedSystem) Outline(process uint32, of contract.Sight) uint32 {
 // Observe implements sets.System.
 func (n *numberedSystem) Observe(ghost uint32, actor int, old uint32, now sets.Processes) (uint32, contract.PropSet) {
 	defer n.locatePanic(now[actor])
-	n.noteObserve(ghost, actor, old, now[:n.size])
+	n.keep(&n.calls.observes, keptObserves, observeCall(ghost, actor, old, now[:n.size]))
 	t := Tuple{tupleGhost: ghost}
 	var watched [contract.MaxProcesses]uint32
 	for i, id := range now[:n.size] {
@@ -138,7 +138,7 @@ func (n *numberedSystem) Observe(ghost uint32, actor int, old uint32, now sets.P
 // CheckOne implements sets.System.
 func (n *numberedSystem) CheckOne(process, ghost uint32) contract.PropSet {
 	defer n.locatePanic(process)
-	n.calls.ones = append(n.calls.ones, [2]uint32{process, ghost})
+	n.keep(&n.calls.ones, keptChecks, checkCall(ghost, process))
 	violated := n.sys.checkOne(n.outlineOf(process, contract.SightChecked), n.ghosts.At(ghost))
 	n.bits.require("CheckOne", violated, none)
 	return violated
@@ -147,7 +147,7 @@ func (n *numberedSystem) CheckOne(process, ghost uint32) contract.PropSet {
 // CheckPair implements sets.System.
 func (n *numberedSystem) CheckPair(a, b uint32) contract.PropSet {
 	defer n.locatePanic(a, b)
-	n.calls.pairs = append(n.calls.pairs, [2]uint32{a, b})
+	n.keep(&n.calls.pairs, keptChecks, checkCall(0, a, b))
 	violated := n.sys.checkPair(n.outlineOf(a, contract.SightChecked), n.outlineOf(b, contract.SightChecked))
 	n.bits.require("CheckPair", violated, none)
 	return violated

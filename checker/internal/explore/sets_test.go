@@ -126,14 +126,14 @@ const beyondWalks = 3 * walkLength
 func withoutCount(p *counter, _ contract.Sight) counter { return counter{Name: p.Name, Sent: p.Sent} }
 
 func TestSetsCountMoreStatesThanCouldBeListed(t *testing.T) {
-	s := newCounters(6, 99)
+	s := newCounters(6, 39)
 	s.outline = withoutCount
 	r, err := Run(Interned(s), Options{})
 	require.NoError(t, err)
 	assert.Equal(t, report.Holds, r.Status)
-	assert.EqualValues(t, 1e12, r.Distinct)
+	assert.EqualValues(t, 40*40*40*40*40*40, r.Distinct)
 	assert.EqualValues(t, 1, r.Stuck)
-	assert.Len(t, r.StuckTrace, 6*99+1)
+	assert.Len(t, r.StuckTrace, 6*39+1)
 	assert.Positive(t, r.Samples.Walked*r.Samples.Drawn)
 	assert.Zero(t, r.Generated+r.Widest+uint64(r.Depth))
 }
@@ -193,6 +193,9 @@ func TestSetsRefuseAnOutlineThatHidesAViolation(t *testing.T) {
 		"Observe, of the actor": func(s *counters) {
 			s.step, s.observe = observeAll, func(v *contract.View[counter]) bool { return v.Old.Count == beyondWalks }
 		},
+		"Observe, of two processes": func(s *counters) {
+			s.peers, s.observe = 1, func(v *contract.View[counter]) bool { return v.P[0].Count > v.P[1].Count+beyondWalks/2 }
+		},
 		"Observe, of another process": func(s *counters) {
 			s.peers, s.observe = 1, func(v *contract.View[counter]) bool { return v.P[1-v.Actor].Count == beyondWalks }
 		},
@@ -231,6 +234,64 @@ func TestSetsRefuseAFalseSymmetry(t *testing.T) {
 	s.step = func(p *counter, step *contract.Step[counter, greeting]) { step.Next.Count += 10 * uint16(p.Name) }
 	_, err := Run(Interned(symmetricCounters{s}), Options{Symmetry: true})
 	assert.ErrorContains(t, err, "symmetr")
+}
+
+// markedCounters begins with only one of the two states that its symmetry exchanges.
+type markedCounters struct{ symmetricCounters }
+
+func (markedCounters) Init(yield func([]counter, []greeting, uint8)) {
+	yield([]counter{{Count: 1}, {Name: 1}}, nil, 0)
+}
+
+func TestSetsRefuseAnAsymmetricInitialState(t *testing.T) {
+	_, err := Run(Interned(markedCounters{symmetricCounters{newCounters(2, 3)}}), Options{Symmetry: true})
+	assert.ErrorContains(t, err, "an initial state is not initial")
+}
+
+func TestSetsLeaveOutALongPathToAStuckState(t *testing.T) {
+	r, err := Run(Interned(newCounters(1, 5000)), Options{})
+	require.NoError(t, err)
+	assert.Equal(t, []any{report.Holds, uint64(1), 0}, []any{r.Status, r.Stuck, len(r.StuckTrace)})
+}
+
+// The phases after the last step make no nodes, and must still notice the end of the context.
+func TestSetsCanBeCanceledInEachPhase(t *testing.T) {
+	const limit = 2000
+	for phase, hooks := range map[string]func(s *counters, cancel func()){
+		"invariants": func(s *counters, cancel func()) {
+			s.pair = func(a, _ *counter) bool {
+				if a.Count > beyondWalks {
+					cancel()
+				}
+				require.Less(t, a.Count, uint16(limit))
+				return false
+			}
+		},
+		"outlines": func(s *counters, cancel func()) {
+			s.outline, s.pair = withoutCount, func(a, b *counter) bool {
+				if b.Count > beyondWalks {
+					cancel()
+				}
+				require.Less(t, b.Count, uint16(limit))
+				return false
+			}
+		},
+		"counterexample": func(s *counters, cancel func()) {
+			s.one = func(p *counter, _ uint8) bool {
+				if p.Count == limit && p.Name == 1 {
+					cancel()
+				}
+				return p.Count == limit-1
+			}
+		},
+	} {
+		ctx, cancel := context.WithCancel(t.Context())
+		s := newCounters(2, limit)
+		hooks(s, cancel)
+		r, err := Run(Interned(s), Options{Context: ctx})
+		require.NoError(t, err, phase)
+		assert.Equal(t, []any{report.Limit, "canceled", "open"}, []any{r.Status, r.LimitedBy, r.Properties[0].Verdict}, phase)
+	}
 }
 
 func TestSetsLocateAPanic(t *testing.T) {

@@ -73,7 +73,7 @@ var ErrFull = errors.New("the decision diagrams exceed 32 GiB, or one node has f
 
 // Forest holds nodes that share their children. Its memory lies outside the Go heap, so call [Forest.Free].
 type Forest struct {
-	// Poll, if not nil, is called regularly while nodes are made, with the number of bytes that are about to be added to
+	// Poll, if not nil, is called regularly during operations, with the number of bytes that are about to be added to
 	// Bytes. It may panic to interrupt the operation. All finished nodes remain valid.
 	Poll func(more uint64)
 	// MaxCacheBytes limits the size of each Cache.
@@ -220,12 +220,9 @@ func (f *Forest) allocate(words int) Node {
 	return n
 }
 
-// makeRoom is the slow path of allocate. It polls, lets the caches grow, and begins a new page if necessary.
+// makeRoom is the slow path of allocate. It polls, and begins a new page if necessary.
 func (f *Forest) makeRoom(words uint64) {
 	f.poll(words * wordBytes)
-	for _, c := range f.caches {
-		c.growIfBusy(f.MaxCacheBytes)
-	}
 	start := placeFor(f.next, words)
 	if words > pageWords || start/pageWords == maxPages {
 		panic(ErrFull)

@@ -41,7 +41,7 @@
 //
 // # Files
 //
-// Begin with search.go, which has the visits, and then read:
+// Begin with system.go, which has the input, and search.go, which has the visits. Then read:
 //
 //	levels.go, keys.go    how a state is divided
 //	ops.go, fire.go       how steps become chains of ops, and how those are applied to sets
@@ -50,7 +50,8 @@
 //	path.go               counterexamples
 //	symmetry.go           one set for the keys that differ by a renaming
 //	layout.go, queue.go   the order of the levels and of the visits, which decide only the speed
-//	memory.go             collections and the budget
+//	memory.go             collections, and the limit on memory
+//	sample.go             access to single states, for the caller's tests
 //
 // Package mdd has the diagrams. Saturation is from Ciardo, Lüttgen and Siminiceanu (TACAS 2001), and learning the transitions
 // on demand from LTSmin.

@@ -6,7 +6,7 @@ import (
 )
 
 // An invariant reads one process and the ghost, or two processes. So a set is first projected on the processes' checked
-// outlines, which leaves a very small diagram. The System is asked once about each combination in that.
+// outlines, which leaves a very small diagram. The System is asked about each combination in that.
 
 // outlined is a process in a projection.
 type outlined struct {
@@ -63,14 +63,21 @@ func (s *Search) once(n mdd.Node, tag uint32, check func(mdd.Edge)) {
 	s.inspectionCache.Put(n, tag, mdd.Empty)
 }
 
+// checkOnce calls check, unless it remembers having done so for a process state and a tag.
+func (s *Search) checkOnce(state, tag uint32, check func()) {
+	if _, done := s.checkCache.Get(mdd.Node(state), tag); !done {
+		check()
+		s.checkCache.Put(mdd.Node(state), tag, mdd.Empty)
+	}
+}
+
 // checkWithGhost checks each process of a projection, from some depth on, with the ghost of a visit.
 func (s *Search) checkWithGhost(v *visit, n mdd.Node, depth int) {
 	ghost := v.entry.ghost
 	s.once(n, tagWithGhost|ghost, func(e mdd.Edge) {
-		if call := [3]uint32{tagWithGhost, e.Value(), ghost}; !s.checked[call] {
-			s.checked[call] = true
+		s.checkOnce(e.Value(), tagWithGhost|ghost, func() {
 			s.record(s.sys.CheckOne(e.Value(), ghost), finding{visit: v, culprits: []outlined{{s.order[depth], e.Value()}}})
-		}
+		})
 		s.checkWithGhost(v, e.Child(), depth+1)
 	})
 }
@@ -90,10 +97,9 @@ func (s *Search) checkWithProcess(v *visit, above outlined, n mdd.Node, depth in
 		if a.process > b.process {
 			a, b = b, a
 		}
-		if call := [3]uint32{tagWithProcess, a.state, b.state}; !s.checked[call] {
-			s.checked[call] = true
+		s.checkOnce(a.state, tagWithProcess|b.state, func() {
 			s.record(s.sys.CheckPair(a.state, b.state), finding{visit: v, culprits: []outlined{a, b}})
-		}
+		})
 		s.checkWithProcess(v, above, e.Child(), depth+1)
 	})
 }

@@ -12,11 +12,14 @@ const (
 	ManyStates = "states"
 )
 
+// longPath ends only the search for a path.
+const longPath = "path"
+
 const (
 	// firstCollection is the size of the nodes at which unused ones are first freed. The next collection comes when the
 	// nodes have doubled, if that is more.
 	firstCollection = 256 << 20
-	// Each cache may use maxCacheBytes, but no more than a memory budget divided by cacheShare.
+	// Each cache may use maxCacheBytes, but no more than the limit on memory divided by cacheShare.
 	maxCacheBytes = 256 << 20
 	cacheShare    = 32
 )
@@ -31,7 +34,7 @@ func (s *Search) Bytes() uint64 {
 	return s.forest.Bytes() + uint64(tables)
 }
 
-// poll interrupts the search if it was canceled, or if some more bytes would exceed its budget.
+// poll interrupts the search if it was canceled, or if some more bytes would exceed its limit on memory.
 func (s *Search) poll(more uint64) {
 	bytes := s.Bytes()
 	s.found.PeakBytes = max(s.found.PeakBytes, bytes)
@@ -51,7 +54,7 @@ func (s *Search) attempt(work func()) (limit string) {
 	if limit = s.interruptible(work); limit != OutOfRoom {
 		return limit
 	}
-	// Close to the budget, the search would do little but collect.
+	// Close to the limit, the search would do little but collect.
 	if s.collect(); s.opt.Memory > 0 && s.Bytes() > s.opt.Memory/8*7 {
 		return OutOfRoom
 	}
@@ -62,13 +65,12 @@ func (s *Search) interruptible(work func()) (limit string) {
 	s.mayInterrupt = true
 	defer func() {
 		s.mayInterrupt = false
-		switch p := recover(); p {
-		case nil:
-		case interruption(Canceled):
-			limit = Canceled
-		case interruption(OutOfRoom), mdd.ErrFull:
+		p := recover()
+		if name, ok := p.(interruption); ok {
+			limit = string(name)
+		} else if p == mdd.ErrFull {
 			limit = OutOfRoom
-		default:
+		} else if p != nil {
 			panic(p)
 		}
 	}()

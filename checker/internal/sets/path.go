@@ -28,9 +28,15 @@ func (s *Search) record(violated contract.PropSet, f finding) {
 	}
 }
 
-// PathToViolation returns the states of a behaviour whose last state or step violates a property of Found.Violated.
-func (s *Search) PathToViolation(property int) []State {
-	f := s.findings[property]
+// PathToViolation returns the states of a behaviour whose last state or step violates a property of Found.Violated, or nil if the
+// search is canceled. A violation is worth more than the limit on memory, so this lifts it.
+func (s *Search) PathToViolation(property int) (path []State) {
+	s.opt.Memory = 0
+	s.interruptible(func() { path = s.pathToFinding(s.findings[property]) })
+	return path
+}
+
+func (s *Search) pathToFinding(f finding) []State {
 	if f.culprits == nil {
 		target, _ := s.follow(f.visit.entry.key, f.step.label, f.step.budget)
 		after := s.example(s.arrivedBy(f.step))
@@ -43,15 +49,25 @@ func (s *Search) PathToViolation(property int) []State {
 	return s.pathTo(f.visit.entry, s.example(bad))
 }
 
-// PathToStuck returns the states of a behaviour that ends in a stuck state, or nil if none was found.
-func (s *Search) PathToStuck() []State {
-	for _, e := range s.entries {
-		if e.counts.Stuck > 0 {
-			stuck, _ := s.deadEnds(&e.key, e.set)
-			return s.pathTo(e, s.example(stuck))
-		}
+// maxStuckSteps limits the quiet steps within one key on the path to a stuck state. Each costs an image of a whole set, and the
+// verdict does not need that path.
+const maxStuckSteps = 256
+
+// PathToStuck returns the states of a behaviour that ends in a stuck state. It returns nil if there is none, or if the path
+// exceeds a limit.
+func (s *Search) PathToStuck() (path []State) {
+	i := slices.IndexFunc(s.entries, func(e *keyEntry) bool { return e.counts.Stuck > 0 })
+	if i < 0 {
+		return nil
 	}
-	return nil
+	s.maxLayers = maxStuckSteps
+	defer func() { s.maxLayers = 0 }()
+	s.attempt(func() {
+		e := s.entries[i]
+		stuck, _ := s.deadEnds(&e.key, e.set)
+		path = s.pathTo(e, s.example(stuck))
+	})
+	return path
 }
 
 // example returns the tuple with the smallest values, which tend to be the nearest to the initial states.
@@ -106,6 +122,9 @@ func (s *Search) layersUpTo(v *visit, tuple []uint32) []mdd.Node {
 	// Each layer includes those before it, which gives smaller diagrams than the new tuples alone.
 	layers := []mdd.Node{s.joined(v.entry, arrived)}
 	for last := layers[0]; !s.forest.Contains(last, tuple); layers = append(layers, last) {
+		if len(layers) == s.maxLayers {
+			panic(interruption(longPath))
+		}
 		if last = s.forest.Union(last, s.quietImage(last, 0)); last == layers[len(layers)-1] {
 			panic(errNoOrigin)
 		}

@@ -80,8 +80,6 @@ type Search struct {
 	news    numbering[news]
 	changes numbering[change]
 	labels  numbering[label]
-	// checked has the calls of CheckOne and CheckPair so far.
-	checked map[[3]uint32]bool
 
 	// The keys (keys.go). watches is set if they have the watched outlines.
 	watches bool
@@ -97,12 +95,15 @@ type Search struct {
 	// The diagrams, and the results of operations on them.
 	forest                                         *mdd.Forest
 	closureCache, stepCache, imageCache, exitCache *mdd.Cache
-	inspectionCache, renameCache, splitCache       *mdd.Cache
+	inspectionCache, checkCache                    *mdd.Cache
+	renameCache, splitCache                        *mdd.Cache
 
 	// Accounting of memory (memory.go).
 	nextCollection         uint64
 	arrivals, tableEntries int
 	mayInterrupt           bool
+	// maxLayers limits the search for a path, if it is not 0 (path.go).
+	maxLayers int
 
 	// Scratch space.
 	firing    firing
@@ -140,7 +141,7 @@ func newSearch(sys System, opt Options, watches bool) *Search {
 	opt.CollectAbove = cmp.Or(opt.CollectAbove, firstCollection)
 	s := &Search{
 		sys: sys, info: sys.Info(), opt: opt, initial: sys.Initial(), renamings: opt.Renamings, nextCollection: opt.CollectAbove,
-		firstWithOutline: map[outline]uint32{}, ops: map[opName]*op{}, checked: map[[3]uint32]bool{}, homes: map[key]home{},
+		firstWithOutline: map[outline]uint32{}, ops: map[opName]*op{}, homes: map[key]home{},
 		moves: make([]move, noMoves),
 	}
 	if len(s.renamings) == 0 {
@@ -161,7 +162,9 @@ func newSearch(sys System, opt Options, watches bool) *Search {
 
 	s.forest = mdd.NewForest(min(maxCacheBytes, cmp.Or(opt.Memory, math.MaxUint64)/cacheShare))
 	s.forest.Poll = s.poll
-	for _, c := range []**mdd.Cache{&s.closureCache, &s.stepCache, &s.imageCache, &s.exitCache, &s.inspectionCache, &s.renameCache, &s.splitCache} {
+	for _, c := range []**mdd.Cache{
+		&s.closureCache, &s.stepCache, &s.imageCache, &s.exitCache, &s.inspectionCache, &s.checkCache, &s.renameCache, &s.splitCache,
+	} {
 		*c = s.forest.NewCache()
 	}
 	return s
@@ -172,11 +175,11 @@ func (s *Search) Free() { s.forest.Free() }
 
 // visitAll visits keys until none has new states, or a final property is violated. It returns the limit that has ended it sooner.
 func (s *Search) visitAll() (limit string) {
+	s.found.Initial = s.countInitial()
 	for i := range s.initial {
 		a := arrival{label: uint32(i)}
 		s.arrive(s.keyOf(&s.initial[i]), s.arrivedBy(a), a)
 	}
-	s.found.Initial = distinct(s.initial)
 	var states mdd.Count
 	for e := s.nextKey(); e != nil; e = s.nextKey() {
 		s.forest.BeginTask()
@@ -247,11 +250,19 @@ func (s *Search) total() (sum Counts) {
 	return sum
 }
 
-// distinct counts the different states in a list.
-func distinct(states []State) int {
-	seen := map[string]bool{}
-	for _, state := range states {
-		seen[fmt.Sprint(state)] = true
+// countInitial returns the number of distinct initial states. With symmetry, they must include their own renamings, or else the
+// sets would have states that are not reachable.
+func (s *Search) countInitial() int {
+	isInitial := map[string]bool{}
+	for _, state := range s.initial {
+		isInitial[fmt.Sprint(state)] = true
 	}
-	return len(seen)
+	for _, state := range s.initial {
+		for r := range s.renamings {
+			if !isInitial[fmt.Sprint(s.renamedState(renaming(r), state))] {
+				panic(errInitialDiffer)
+			}
+		}
+	}
+	return len(isInitial)
 }

@@ -21,7 +21,10 @@ type home struct {
 	renaming renaming
 }
 
-var errConnectionsDiffer = errors.New("checker: invalid symmetry: two messages share a connection, but not once they are renamed")
+var (
+	errConnectionsDiffer = errors.New("checker: invalid symmetry: two messages share a connection, but not once they are renamed")
+	errInitialDiffer     = errors.New("checker: invalid symmetry: an initial state is not initial once its processes are renamed")
+)
 
 // homeOf returns the home of a key. If it has none, the key gets an entry.
 func (s *Search) homeOf(k key) home {

@@ -2,7 +2,6 @@ package kraftproof
 
 import (
 	"fmt"
-	"math"
 	"slices"
 
 	"github.com/quorate/quorate/checker/module"
@@ -103,17 +102,18 @@ type Limits struct {
 	// States limits an exploration. Behaviours limits the sample taken from each of LargeModels, and Walks the
 	// number of generated replicas. LongWalks is the number of walks of spec/composed.
 	States, Behaviours, Walks, LongWalks uint64
+	// StatesBySets, if it is larger, replaces States in a search by sets.
+	StatesBySets uint64
 	// Seed selects the samples.
 	Seed uint64
 	// Workers is the number of goroutines, or 0 for one for each core.
 	Workers int
 }
 
-// StatesOf returns the limit on the states of a model. A search by sets finds about a million in the time of one.
+// StatesOf returns the limit on the states of a model.
 func (l Limits) StatesOf(m *kraft.Model) uint64 {
-	const perListedState = 1 << 20
 	if m.Sets {
-		return min(l.States, math.MaxUint64/perListedState) * perListedState
+		return max(l.States, l.StatesBySets)
 	}
 	return l.States
 }
@@ -121,5 +121,5 @@ func (l Limits) StatesOf(m *kraft.Model) uint64 {
 // The limits of quorate prove -refine, without and with -deep.
 var (
 	Quick = Limits{States: 2_000, Behaviours: 20, Walks: 1_000, LongWalks: 300, Seed: 1}
-	Deep  = Limits{States: 20_000_000, Behaviours: 2000, Walks: 60_000, LongWalks: 5_000, Seed: 1}
+	Deep  = Limits{States: 20_000_000, StatesBySets: 2e13, Behaviours: 2000, Walks: 60_000, LongWalks: 5_000, Seed: 1}
 )
