@@ -30,6 +30,16 @@ func TestShrinkKeepsOnlyTheCause(t *testing.T) {
 	require.Equal(t, want, small)
 }
 
+// A smaller cluster can fail sooner, so Shrink must begin again after it has gained something.
+func TestShrinkRepeatsItsPasses(t *testing.T) {
+	fails := func(c Config) (Stats, bool) {
+		steps := cmp.Or(c.Steps, 1000)
+		return Stats{Steps: steps}, c.Voters >= 3 && steps >= 100*int64(c.Voters)
+	}
+	small, _ := Shrink(Config{Seed: 1, Voters: 5}, Stats{Steps: 1000}, 400, fails)
+	require.InDelta(t, 300, small.Steps, 300/16)
+}
+
 // dataLossBugs lists injected bugs that show only after a fault: a replica loses data in a crash.
 var dataLossBugs = []struct {
 	name string
