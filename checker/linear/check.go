@@ -7,25 +7,41 @@ import (
 	"slices"
 )
 
-// Check decides whether the history of a log is linearizable. Appended values must be unique; the order of ops does
-// not matter. It returns an error for a malformed history: a return before its call, a negative offset, or the
-// value 0.
+// Check decides whether the history of a log is linearizable. Appended values must be unique; the order of ops matters
+// only to [Options].InClientOrder. It returns an error for a malformed history: a return before its call, a negative
+// offset, or the value 0.
 func Check(ops []Op, opt Options) (Result, error) {
 	c := &check{ops: ops, opt: &opt}
 	if err := c.sort(); err != nil {
 		return Result{}, err
 	}
-	for _, step := range []func() *Violation{c.locate, c.places, c.realTime, c.matchHoles, c.values} {
+	var order *clientOrder
+	if opt.InClientOrder {
+		order = clientOrderOf(len(ops), func(i int) interval { return interval{ops[i].Client, ops[i].Outcome, ops[i].Call, ops[i].Return} })
+	}
+	if order == nil {
+		return c.decide(), nil
+	}
+	return order.decide(func(turns []turn) Result {
+		fresh := *c
+		fresh.order, fresh.turns = slices.Clone(c.order), turns
+		return fresh.decide()
+	}), nil
+}
+
+// decide runs the steps that follow sort.
+func (c *check) decide() Result {
+	for _, step := range []func() *Violation{c.locate, c.places, c.realTime, c.matchHoles, c.ownOrder, c.values} {
 		if v := step(); v != nil {
 			c.res.Verdict, c.res.Violation = NotLinearizable, v
-			return c.res, nil
+			return c.res
 		}
 	}
 	c.res.Verdict = Linearizable
 	if c.window != nil {
 		c.search()
 	}
-	return c.res, nil
+	return c.res
 }
 
 // place is the position of an operation in the log.
@@ -57,6 +73,9 @@ type check struct {
 	byReads bool
 	window  *window
 	res     Result
+	// turns is nil if the times show each client's order. lastOfClient caches lastPlaced.
+	turns        []turn
+	lastOfClient map[int32][]int
 }
 
 // sort assigns each operation its position in the log, where that is known.
@@ -105,12 +124,12 @@ func (c *check) locate() *Violation {
 			return nil
 		}
 		if old, ok := located[value]; ok && old != offset {
-			return c.violation(i, -1, "%s is at offset %d, but %s puts it at offset %d", c.describe(i), old, by, offset)
+			return c.violation(duplicate, i, -1, "%s is at offset %d, but %s puts it at offset %d", c.describe(i), old, by, offset)
 		} else if ok {
 			return nil
 		}
 		if c.ops[i].Outcome == Failed {
-			return c.violation(i, -1, "%s failed, but %s puts it at offset %d", c.describe(i), by, offset)
+			return c.violation(failedWrite, i, -1, "%s failed, but %s puts it at offset %d", c.describe(i), by, offset)
 		}
 		located[value] = offset
 		c.put(int(i), offset)
@@ -171,11 +190,11 @@ func (c *check) places() *Violation {
 		at := p.offset()
 		switch {
 		case at < c.opt.Start.End:
-			return c.violation(-1, p.op, "%s lies before offset %d, where the history begins", c.describe(p.op), c.opt.Start.End)
+			return c.violation(contradictory, -1, p.op, "%s lies before offset %d, where the history begins", c.describe(p.op), c.opt.Start.End)
 		case at < next: // given the sort order, this can only be an append
-			return c.violation(prev, p.op, "%s and %s are at the same offset, %d", c.describe(prev), c.describe(p.op), at)
+			return c.violation(lostWrite, prev, p.op, "%s and %s are at the same offset, %d", c.describe(prev), c.describe(p.op), at)
 		case c.opt.Whole && (at > end || p.append() && at == end):
-			return c.violation(p.op, -1, "%s lies beyond the committed log, which ends at %d", c.describe(p.op), end)
+			return c.violation(lostWrite, p.op, -1, "%s lies beyond the committed log, which ends at %d", c.describe(p.op), end)
 		}
 		if v := c.unowned(next, at); v != nil {
 			return v
@@ -188,7 +207,7 @@ func (c *check) places() *Violation {
 			continue
 		}
 		if op := &c.ops[p.op]; at < end && (c.opt.entry(at).Internal || c.opt.entry(at).Value != op.Value) {
-			return c.violation(p.op, -1, "%s is not in the committed log, which has %s there", c.describe(p.op), c.record(at))
+			return c.violation(lostWrite, p.op, -1, "%s is not in the committed log, which has %s there", c.describe(p.op), c.record(at))
 		}
 		next, prev = at+1, p.op
 	}
@@ -204,10 +223,10 @@ func (c *check) unowned(from, to int64) *Violation {
 		}
 		for _, p := range c.order {
 			if p.append() && c.ops[p.op].Value == e.Value {
-				return c.violation(p.op, -1, "%s is in the committed log at offset %d too", c.describe(p.op), from)
+				return c.violation(duplicate, p.op, -1, "%s is in the committed log at offset %d too", c.describe(p.op), from)
 			}
 		}
-		return c.violation(-1, -1, "offset %d of the committed log has the value %s, which no client appended", from, c.opt.name(e.Value))
+		return c.violation(unwritten, -1, -1, "offset %d of the committed log has the value %s, which no client appended", from, c.opt.name(e.Value))
 	}
 	return nil
 }
@@ -220,7 +239,7 @@ func (c *check) realTime() *Violation {
 	for n := len(c.order) - 1; n >= 0; n-- {
 		i := c.order[n].op
 		if op := &c.ops[i]; op.Call > first {
-			return c.violation(i, who, "by their offsets, %s must come before %s, but the second returned at %s, before the first was called at %s",
+			return c.violation(c.misplaced(i), i, who, "by their offsets, %s must come before %s, but the second returned at %s, before the first was called at %s",
 				c.describe(i), c.describe(who), timeText(c.opt.Time, first), timeText(c.opt.Time, op.Call))
 		}
 		if r := c.ops[i].returned(); r < first {
@@ -257,7 +276,7 @@ func (c *check) matchHoles() *Violation {
 				if early >= 0 {
 					later = h.later
 				}
-				return c.violation(early, later, "offset %d must hold a record according to %s, but %s", at, c.describe(later), why)
+				return c.violation(unfilled, early, later, "offset %d must hold a record according to %s, but %s", at, c.describe(later), why)
 			}
 			used++
 			c.res.Holes++
@@ -275,6 +294,24 @@ func (c *check) record(offset int64) string {
 
 func (c *check) describe(op int32) string { return c.opt.describe(&c.ops[op]) }
 
-func (c *check) violation(earlier, later int32, format string, args ...any) *Violation {
-	return &Violation{Earlier: int(earlier), Later: int(later), Text: fmt.Sprintf(format, args...)}
+// Kinds of contradictions in a log.
+const (
+	duplicate = "a record at two offsets"
+	unfilled  = "an offset that no append can fill"
+)
+
+// misplaced names the violation of an operation that lies in the log before one that had returned.
+func (c *check) misplaced(op int32) string {
+	if c.ops[op].Kind == Read {
+		return staleRead
+	}
+	return "an append that lies too early in the log"
+}
+
+func (c *check) violation(what string, earlier, later int32, format string, args ...any) *Violation {
+	involved := slices.DeleteFunc([]int{int(earlier), int(later)}, func(op int) bool { return op < 0 })
+	return &Violation{
+		Earlier: int(earlier), Later: int(later), Text: fmt.Sprintf(format, args...),
+		Contradiction: &Contradiction{What: what, Ops: involved},
+	}
 }

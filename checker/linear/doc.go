@@ -21,5 +21,8 @@
 // [CheckObject] decides histories of other objects by search, key by key: [KeyValue],
 // [ClusterID], and [Registry], part by part.
 //
+// With InClientOrder, Check and CheckObject also keep each client's own order where a coarse clock hides it. For objects,
+// that takes a second search, over all keys at once. A [Contradiction] has the few operations behind a violation.
+//
 // The package is independent of Kafka, uses the clock only for time limits, and does not record histories.
 package linear

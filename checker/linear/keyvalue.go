@@ -74,6 +74,12 @@ func KeyValue() Object {
 				return kvState{in.Old, true}, kvState{in.Value, true}, false
 			}
 		},
+		overwrite: func(state any) any {
+			if s := state.(kvState); s.there {
+				return &KeyValueOp{Kind: Put, Value: s.value}
+			}
+			return &KeyValueOp{Kind: Delete}
+		},
 		Hash: func(state any) uint64 {
 			s := state.(kvState)
 			if !s.there {

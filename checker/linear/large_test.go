@@ -125,7 +125,8 @@ func TestExplanations(t *testing.T) {
 		res, err := Check(c.ops, c.opt)
 		require.NoError(t, err)
 		require.Equal(t, NotLinearizable, res.Verdict, c.want)
-		require.Equal(t, &Violation{c.earlier, c.later, c.want}, res.Violation)
+		v := res.Violation
+		require.Equal(t, []any{c.earlier, c.later, c.want}, []any{v.Earlier, v.Later, v.Text})
 		path := filepath.Join(t.TempDir(), "why.html")
 		require.NoError(t, WriteHTML(path, c.ops, c.opt, res.Violation))
 	}

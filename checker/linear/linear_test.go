@@ -156,7 +156,7 @@ func (t *trial) brute() bool {
 			if done&(1<<i) != 0 || op.Outcome == Failed || op.Call > earliest || op.Kind == Read && op.Outcome != Known {
 				continue
 			}
-			if op.Outcome == Known && op.Offset != int64(n) {
+			if op.Outcome == Known && op.Offset != int64(n) || t.opt.InClientOrder && t.awaitsClient(i, done) {
 				continue
 			}
 			if op.Kind == Append {
@@ -178,6 +178,16 @@ func (t *trial) brute() bool {
 		return try(done, append(slices.Clone(log), 0))
 	}
 	return try(0, nil)
+}
+
+// awaitsClient reports whether an answered operation of the same client is listed before one, and is not done.
+func (t *trial) awaitsClient(i int, done uint) bool {
+	for j, op := range t.ops[:i] {
+		if op.Client == t.ops[i].Client && op.Outcome == Known && done&(1<<j) == 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // porcupine runs the general search. A final read forces the log to match.

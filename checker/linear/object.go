@@ -10,7 +10,7 @@ import (
 
 // Object is the sequential specification against which a history is checked, such as [KeyValue], [ClusterID] or
 // [Registry]. Objects with different Keys are independent: a history is linearizable if and only if it is
-// linearizable for each key, so keys are checked separately.
+// linearizable for each key, so keys are checked separately. Only InClientOrder can relate them.
 type Object struct {
 	// Init is the initial state.
 	Init any
@@ -28,11 +28,22 @@ type Object struct {
 	Show     func(state any) string
 	// Time prints a time in explanations; nil prints the number.
 	Time func(int64) string
+	// InClientOrder is as in [Options]. The order holds across keys.
+	InClientOrder bool
 
 	// label is a shorter Describe, or nil.
 	label func(op *ObjectOp) string
 	// value is set for registers; see hints.
 	value func(op *ObjectOp) (sees, leaves any, writes bool)
+	// overwrite is set with value. It returns the Input of a write that leaves a state.
+	overwrite func(state any) any
+}
+
+func (o *Object) same(a, b any) bool {
+	if o.Equal == nil {
+		return a == b
+	}
+	return o.Equal(a, b)
 }
 
 // ObjectOp is one operation of a client on an object. Times are as in [Op].
@@ -139,27 +150,79 @@ func CheckObject(ops []ObjectOp, o Object, l Limits) (res Result, err error) {
 		return res, nil
 	}
 	l.Ops = max(len(all), 1)
+	began := time.Now()
 	res.Verdict, res.Reason = findOrder(model, o.hints(), all, l)
-	if res.Verdict != NotLinearizable {
-		return res, nil
+	var order *clientOrder
+	if o.InClientOrder {
+		order = clientOrderOf(len(ops), func(i int) interval { return interval{ops[i].Client, ops[i].Outcome, ops[i].Call, ops[i].Return} })
 	}
+	switch {
+	case res.Verdict == NotLinearizable:
+		res.Violation = o.locate(ops, ends, l)
+	case order != nil:
+		res = order.decide(func(turns []turn) (joint Result) {
+			joint.Verdict, joint.Reason = findJointOrder(&o, ops, turns, l.since(began))
+			return joint
+		})
+		if res.Searched = len(all); res.Verdict == NotLinearizable {
+			res.Violation = o.locateInClientOrder(ops, order.certain, ends, l)
+		}
+	}
+	return res, nil
+}
+
+// locate explains a history that its times rule out. ends are the times of its responses.
+func (o *Object) locate(ops []ObjectOp, ends []int64, l Limits) *Violation {
 	slices.Sort(ends)
 	ends = slices.Compact(ends)
-	suspects := withoutLinearizableParts(ops, o, l)
+	model, suspects := o.model(), withoutLinearizableParts(ops, *o, l)
 	end := firstReturn(ends, func(end int64) (Verdict, string) {
 		return findOrder(model, o.hints(), objectOperations(suspects, end), l)
 	})
 	v := &Violation{Earlier: -1, Later: o.firstToFail(ops, end, l)}
 	op := &ops[v.Later]
-	v.Text = fmt.Sprintf("the history is linearizable until time %s, but not with the response that client %d then received (called at %s): %s",
-		timeText(o.Time, op.Return), op.Client, timeText(o.Time, op.Call), model.DescribeOperation(op, nil))
+	v.Text, v.Contradiction = o.failsAt(op), &Contradiction{What: noOrder, Ops: []int{v.Later}}
+	r := newReducer(o, ops, nil, end, l)
+	if set := r.reduce(v.Later); set != nil {
+		v.Contradiction = r.explain(set)
+	}
 	v.Earlier = o.failedSource(ops, op)
 	if v.Earlier >= 0 {
 		write := &ops[v.Earlier]
 		v.Text += fmt.Sprintf("; only a failed write has that value, which client %d called at %s", write.Client, timeText(o.Time, write.Call))
+		v.Contradiction = &Contradiction{What: failedWrite, Ops: []int{v.Earlier, v.Later}}
 	}
-	res.Violation = v
-	return res, nil
+	return v
+}
+
+// locateInClientOrder is like locate, for a history that only its clients' order rules out.
+func (o *Object) locateInClientOrder(ops []ObjectOp, turns []turn, ends []int64, l Limits) *Violation {
+	slices.Sort(ends)
+	began := time.Now()
+	end := firstReturn(slices.Compact(ends), func(end int64) (Verdict, string) {
+		return findJointOrder(o, upTo(ops, end), turns, l.since(began))
+	})
+	v, r := &Violation{Earlier: -1}, newReducer(o, ops, turns, end, l)
+	if set := r.reduce(-1); set != nil {
+		v.Later, v.Contradiction = set[len(set)-1], r.explain(set)
+	} else {
+		v.Contradiction = &Contradiction{What: noOrder, NeedsClientOrder: true}
+		for i := range ops {
+			if ops[i].Outcome == Known && ops[i].Return == end {
+				v.Later, v.Contradiction.Ops = i, append(v.Contradiction.Ops, i)
+			}
+		}
+	}
+	v.Text = o.failsAt(&ops[v.Later])
+	return v
+}
+
+// noOrder is the kind of a violation for which no small contradiction was found.
+const noOrder = "a response that no order of the earlier operations explains"
+
+func (o *Object) failsAt(op *ObjectOp) string {
+	return fmt.Sprintf("the history is linearizable until time %s, but not with the response that client %d then received (called at %s): %s",
+		timeText(o.Time, op.Return), op.Client, timeText(o.Time, op.Call), o.model().DescribeOperation(op, nil))
 }
 
 // failedSource returns a failed write of the value that an operation has seen, if no other write has that value, or -1.

@@ -106,6 +106,10 @@ type Options struct {
 	// Gaps means that an offset beyond Log that belongs to no append may hold a system record. Otherwise it must
 	// hold an append with an unknown outcome.
 	Gaps bool
+	// InClientOrder means that each client runs one operation at a time. Its operations then keep their order even if one is
+	// called at the time at which another returns. If several began and ended at one time, their indices suggest their order:
+	// a history that fails only in that order is Undecided. A client whose answered operations overlap has no order.
+	InClientOrder bool
 	// Limits bound the search, where one is needed.
 	Limits Limits
 	// Name prints a value in explanations; nil prints the number.
@@ -197,7 +201,7 @@ func (op *Op) returned() int64 {
 type Verdict uint8
 
 const (
-	// Undecided means that a limit ended the search.
+	// Undecided means that a limit ended the search, or that the clock leaves the answer open.
 	Undecided Verdict = iota
 	// Linearizable means that a linearization exists.
 	Linearizable
@@ -217,6 +221,8 @@ type Violation struct {
 	Earlier, Later int
 	// Text is the explanation.
 	Text string
+	// Contradiction is set by [Check] and [CheckObject].
+	Contradiction *Contradiction
 }
 
 // Result is the result of a check.

@@ -27,6 +27,14 @@ func (l Limits) ops() int { return cmp.Or(l.Ops, 2000) }
 // time returns the time limit, or 0 for no limit, as porcupine expects.
 func (l Limits) time() time.Duration { return max(0, cmp.Or(l.Time, 5*time.Second)) }
 
+// since returns the limits for a further search, which gets what is left of the time.
+func (l Limits) since(began time.Time) Limits {
+	if l.time() > 0 {
+		l.Time = max(l.time()-time.Since(began), time.Nanosecond)
+	}
+	return l
+}
+
 // run checks a history with porcupine.
 func run(model porcupine.Model, ops []porcupine.Operation, l Limits) (Verdict, string) {
 	if len(ops) > l.ops() {
@@ -73,6 +81,7 @@ type item struct {
 	op     *Op
 	n      int // -1 for a candidate
 	offset int64
+	after  int // the number of placed operations that a candidate must follow
 }
 
 // filled is the search state: the log so far, and the number of placed operations consumed.
@@ -90,11 +99,11 @@ func (c *check) search() {
 	var ops []porcupine.Operation
 	for n, p := range places {
 		op := &c.ops[p.op]
-		ops = append(ops, porcupine.Operation{ClientId: int(op.Client), Input: item{op, n, p.offset()}, Call: op.Call, Return: op.returned()})
+		ops = append(ops, porcupine.Operation{ClientId: int(op.Client), Input: item{op, n, p.offset(), 0}, Call: op.Call, Return: op.returned()})
 	}
 	for _, i := range c.free {
 		if op := &c.ops[i]; op.Call <= w.bound {
-			ops = append(ops, porcupine.Operation{ClientId: int(op.Client), Input: item{op, -1, -1}, Call: op.Call, Return: never})
+			ops = append(ops, porcupine.Operation{ClientId: int(op.Client), Input: item{op, -1, -1, c.placedBefore(i) - w.from}, Call: op.Call, Return: never})
 		}
 	}
 	model := porcupine.Model{
@@ -106,7 +115,7 @@ func (c *check) search() {
 				return true, s
 			case it.n < 0:
 				s.State = s.append(it.op.Value)
-				return s.End <= places[s.n].offset(), s
+				return s.End <= places[s.n].offset() && s.n >= it.after, s
 			case it.n != s.n || it.offset != s.End && !c.opt.Gaps:
 				return false, s
 			}
@@ -125,7 +134,7 @@ func (c *check) search() {
 	c.res.Searched = len(ops)
 	c.res.Verdict, c.res.Reason = run(model, ops, c.opt.Limits)
 	if c.res.Verdict == NotLinearizable {
-		c.res.Violation = c.violation(-1, -1,
+		c.res.Violation = c.violation(wrongRecord, -1, -1,
 			"between offsets %d and %d, no placement of the %d appends with an unknown outcome explains the reads",
 			w.start.End, places[len(places)-1].offset(), len(ops)-len(places))
 	}

@@ -8,6 +8,8 @@ type window struct {
 	bound    int64 // earliest return of the operations after the window
 }
 
+const wrongRecord = "a read that does not match the log"
+
 // values walks the log forward and checks that every read saw the records below its end offset. If a digest depends
 // on holes that appends with an unknown outcome may fill, it leaves that window to the search.
 func (c *check) values() *Violation {
@@ -49,17 +51,17 @@ func (c *check) values() *Violation {
 		switch {
 		case op.Saw&SawLast == 0 || lastKnown && op.Value == s.Last:
 		case !lastKnown:
-			return c.violation(-1, p.op, "%s: no append of that value can be at offset %d", c.describe(p.op), s.End-1)
+			return c.violation(wrongRecord, -1, p.op, "%s: no append of that value can be at offset %d", c.describe(p.op), s.End-1)
 		case last < 0:
-			return c.violation(-1, p.op, "%s: the last value below offset %d is %s", c.describe(p.op), s.End, c.opt.name(s.Last))
+			return c.violation(wrongRecord, -1, p.op, "%s: the last value below offset %d is %s", c.describe(p.op), s.End, c.opt.name(s.Last))
 		default:
-			return c.violation(last, p.op, "%s: the last value below offset %d was written by %s", c.describe(p.op), s.End, c.describe(last))
+			return c.violation(wrongRecord, last, p.op, "%s: the last value below offset %d was written by %s", c.describe(p.op), s.End, c.describe(last))
 		}
 		if !c.sawDigest(p) {
 			continue
 		}
 		if digestKnown && op.Digest != s.Digest {
-			return c.violation(last, p.op, "%s: the digest is %016x, but the records below the end offset have the digest %016x", c.describe(p.op), op.Digest, s.Digest)
+			return c.violation(wrongRecord, last, p.op, "%s: the digest is %016x, but the records below the end offset have the digest %016x", c.describe(p.op), op.Digest, s.Digest)
 		}
 		if !digestKnown {
 			s.Digest, digestKnown, digestAt = op.Digest, true, n
