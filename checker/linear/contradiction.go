@@ -13,7 +13,7 @@ type Contradiction struct {
 	Ops []int
 	// Possible has a write of each value that Later could have read. It is nil unless those are few and known.
 	Possible []int
-	// NeedsClientOrder is set if the times alone would allow these operations.
+	// NeedsClientOrder is set if the times alone would allow the history.
 	NeedsClientOrder bool
 }
 
@@ -156,10 +156,6 @@ func (r *reducer) fails(set []int) bool {
 		r.tries = maxTries + 1
 		return false
 	}
-	return r.refutes(set, r.turns)
-}
-
-func (r *reducer) refutes(set []int, turns []turn) bool {
 	var ops []ObjectOp
 	var own []turn
 	for n, i := range slices.Concat(set, r.support(set)) {
@@ -169,7 +165,7 @@ func (r *reducer) refutes(set []int, turns []turn) bool {
 		} else if n >= len(set) {
 			op.Outcome = Unknown
 		}
-		ops, own = append(ops, op), append(own, turns[i])
+		ops, own = append(ops, op), append(own, r.turns[i])
 	}
 	limits := Limits{Ops: len(ops), Orders: 2000, Time: -1}
 	verdict, _ := findOrder(r.object.model(), r.object.hints(), objectOperations(ops, never), limits)
@@ -209,10 +205,11 @@ func (r *reducer) support(set []int) (others []int) {
 }
 
 // sources returns the writes of a value, or of any if it is nil, that may be the last before an operation. It omits those
-// that are outdated according to an answered operation among the witnesses.
+// that are outdated by another such write, or according to an answered operation among the witnesses.
 func (r *reducer) sources(reader int, value any, witnesses []int) (writes []int) {
-	latest := r.latestOutdating(reader, value, witnesses)
-	for _, i := range r.writers[keyedValue{r.ops[reader].Key, value}] {
+	all := r.writers[keyedValue{r.ops[reader].Key, value}]
+	latest := r.latestOutdating(reader, value, slices.Concat(all, witnesses))
+	for _, i := range all {
 		if i != reader && !r.precedes(reader, i) && (latest < 0 || !r.precedes(i, latest)) {
 			writes = append(writes, i)
 		}
@@ -239,7 +236,7 @@ func (r *reducer) latestOutdating(reader int, value any, witnesses []int) int {
 // explain describes a set that reduce has returned. Its last operation is the one that fails.
 func (r *reducer) explain(set []int) *Contradiction {
 	last := set[len(set)-1]
-	c := &Contradiction{What: contradictory, Ops: set, NeedsClientOrder: !r.refutes(set, make([]turn, len(r.ops)))}
+	c := &Contradiction{What: contradictory, Ops: set}
 	if r.object.value == nil {
 		return c
 	}
@@ -260,6 +257,9 @@ func (r *reducer) explain(set []int) *Contradiction {
 		c.What = lostWrite + ", or " + staleRead
 	default:
 		c.What = staleRead
+		if source := r.latestOutdating(outdating, nil, r.writers[keyedValue{r.ops[last].Key, sees}]); source >= 0 && !slices.Contains(c.Ops, source) {
+			c.Ops = append(c.Ops, source) // it shows where the value is from
+		}
 	}
 	c.Possible = r.possible(last)
 	return c
@@ -275,7 +275,7 @@ func (r *reducer) possible(read int) (distinct []int) {
 	}
 	sees, _ := r.effect(read)
 	isListed := map[any]bool{}
-	for _, i := range r.sources(read, nil, writes) {
+	for _, i := range r.sources(read, nil, nil) {
 		_, leaves := r.effect(i)
 		if !isListed[leaves] {
 			isListed[leaves], distinct = true, append(distinct, i)

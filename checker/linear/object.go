@@ -206,14 +206,14 @@ func (o *Object) locateInClientOrder(ops []ObjectOp, turns []turn, ends []int64,
 	if set := r.reduce(-1); set != nil {
 		v.Later, v.Contradiction = set[len(set)-1], r.explain(set)
 	} else {
-		v.Contradiction = &Contradiction{What: noOrder, NeedsClientOrder: true}
+		v.Contradiction = &Contradiction{What: noOrder}
 		for i := range ops {
 			if ops[i].Outcome == Known && ops[i].Return == end {
 				v.Later, v.Contradiction.Ops = i, append(v.Contradiction.Ops, i)
 			}
 		}
 	}
-	v.Text = o.failsAt(&ops[v.Later])
+	v.Text, v.Contradiction.NeedsClientOrder = o.failsAt(&ops[v.Later]), true
 	return v
 }
 

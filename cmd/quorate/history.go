@@ -38,7 +38,10 @@ func newHistoryCheck() *cobra.Command {
 
 A directory is searched for history*.ndjson and history*.edn, with or without .zst. The
 first line of a file may name an object (key-value, registry, cluster-id); otherwise it is
-the history of a log.
+the history of a log. Other files that look like histories are named on standard error.
+
+The files of one run are checked together. They must lie in one directory and have the same
+header, and either have different clients, or be rotated as in history.ndjson.1.
 
 Jepsen's history.edn and history.txt are read as histories of registers (read, write, cas)
 or locks (acquire, release), with or without keys. -initial sets the initial value of a
@@ -46,6 +49,9 @@ register; the default is nil.
 
 The history of an object is checked by a search for a linearization. Each key, each node,
 and each independent part of a registry is checked separately.
+
+A client's operations keep their order, even if one is called at the time at which another
+returns. If the clock is too coarse to tell whether that is possible, the verdict is undecided.
 
 The history of a log is checked twice. The first check orders the operations by their
 offsets; it is exact, and decides the verdict. The second ignores offsets, and treats the
@@ -78,10 +84,11 @@ many operations it checked.`,
 			if c.objects.Orders <= 0 {
 				return fmt.Errorf("-object-orders %d: must be positive", c.objects.Orders)
 			}
-			list, err := historyFiles(args)
+			list, err := historyFiles(args, cmd.ErrOrStderr())
 			if err != nil {
 				return err
 			}
+			list = joinRuns(list, cmd.ErrOrStderr())
 			c.out, c.lines = report.TextOrJSON(cmd.OutOrStdout(), asJSON)
 			return c.run(list)
 		},
@@ -96,53 +103,6 @@ many operations it checked.`,
 	f.IntVar(&c.objects.Orders, "object-orders", 500_000, "maximum number of partial orders cached while checking a history of objects, about 150 bytes each")
 	f.DurationVar(&c.limits.Time, "register-time", 0, "time limit for the register cross-check of each run (default 1m)")
 	return cmd
-}
-
-// historyFile is a history on disk. It is named after its directory if the file name looks like tracegen's, and
-// after the file otherwise.
-type historyFile struct {
-	name, path string
-	searched   bool // it was found in a directory
-}
-
-func isHistoryFile(name string) bool {
-	name = strings.TrimSuffix(name, ".zst")
-	return strings.HasPrefix(name, "history") && (strings.HasSuffix(name, ".ndjson") || strings.HasSuffix(name, ".edn"))
-}
-
-// historyFiles returns the histories in the named directories, and the named files regardless of their names. They
-// are ordered by argument and then by path.
-func historyFiles(args []string) ([]historyFile, error) {
-	var list []historyFile
-	for _, arg := range args {
-		info, err := os.Stat(arg)
-		if err != nil {
-			return nil, err
-		}
-		if !info.IsDir() {
-			list = append(list, historyFile{arg, arg, false})
-			continue
-		}
-		before := len(list)
-		err = filepath.WalkDir(arg+string(filepath.Separator), func(path string, d fs.DirEntry, err error) error { // the trailing separator follows a symlink
-			if err != nil || d.IsDir() || !isHistoryFile(d.Name()) {
-				return err
-			}
-			name := path
-			if stem, _, _ := strings.Cut(d.Name(), "."); stem == "history" {
-				name = filepath.Dir(path)
-			}
-			list = append(list, historyFile{name, path, true})
-			return nil
-		})
-		if err != nil {
-			return nil, err
-		}
-		if len(list) == before {
-			return nil, fmt.Errorf("%s: no file named history*.ndjson or history*.edn, with or without .zst", arg)
-		}
-	}
-	return list, nil
 }
 
 // historyCheck implements `quorate history check`.
@@ -178,6 +138,9 @@ func (j *commonReport) setPicture(page string, violation *linear.Violation, err 
 		j.Picture = page
 	}
 }
+
+// whyText indents the further lines of the reason.
+func (j *commonReport) whyText() string { return strings.ReplaceAll(j.Why, "\n", "\n  ") }
 
 func (j *commonReport) pictureText() string {
 	return report.Prefixed("\n  picture: ", j.Picture) + report.Prefixed("\n  no picture: ", j.NoPicture)
@@ -303,10 +266,11 @@ func (c *historyCheck) picture(file historyFile, n int) string {
 
 // check reads and checks one history of a log.
 func (c *historyCheck) check(file historyFile, n int) (*historyReport, linear.Verdict, error) {
-	h, err := history.Open(file.path)
+	run, err := history.OpenRun(file.path, file.more...)
 	if err != nil {
 		return nil, 0, named(file.path, err)
 	}
+	h := run.Log
 	opt := history.Options{Register: c.limits, Picture: c.picture(file, n)}
 	log, err := committedLog(file.path)
 	if err != nil {
@@ -319,11 +283,14 @@ func (c *historyCheck) check(file historyFile, n int) (*historyReport, linear.Ve
 	}
 	s := &res.Stats
 	r := &historyReport{
-		commonReport: commonReport{Name: file.name, Run: res.Run, Verdict: res.Verdict.String(), Why: res.Why},
+		commonReport: commonReport{Name: file.title(), Run: res.Run, Verdict: res.Verdict.String(), Why: res.Why},
 		Operations:   s.Ops(), Clients: s.Clients, Appends: s.Appends, Reads: s.Reads,
 		Known: s.Known, Unknown: s.Unknown, Failed: s.Failed,
 		LeaderChanges: s.LeaderChanges, InFailover: s.InFailover, ConcurrentReads: s.ConcurrentReads,
 		Log: partOf(&res.Log), Register: partOf(&res.Register),
+	}
+	if v := res.Log.Violation; v != nil {
+		r.Why = run.Explain(v)
 	}
 	r.setPicture(opt.Picture, res.Log.Violation, err)
 	if res.Verdict == linear.Linearizable {
@@ -353,7 +320,7 @@ func (r *historyReport) registerText() string {
 }
 
 func (r *historyReport) explanation() string {
-	text := fmt.Sprintf("%s: %s\n  %s", r.Name, r.Verdict, r.Why)
+	text := fmt.Sprintf("%s: %s\n  %s", r.Name, r.Verdict, r.whyText())
 	if r.Register.Verdict == linear.NotLinearizable.String() {
 		text += "\n  register: porcupine finds no order either" // -json has its reason
 	}

@@ -24,14 +24,15 @@ type objectReport struct {
 // object reads and checks a history of objects. It prints the result at once as JSON, or returns text to follow the
 // table of logs.
 func (c *historyCheck) object(file historyFile, n int) (string, linear.Verdict, error) {
-	h, err := history.OpenObjects(file.path)
+	files, err := history.OpenRun(file.path, file.more...)
 	if err != nil {
 		return "", 0, named(file.path, err)
 	}
+	h := files.Objects
 	if c.initial != "" {
 		h.Initial = c.initial
 	}
-	r := &objectReport{commonReport: commonReport{Name: file.name, Run: h.Run, Object: h.Object}, Operations: len(h.Ops)}
+	r := &objectReport{commonReport: commonReport{Name: file.title(), Run: h.Run, Object: h.Object}, Operations: len(h.Ops)}
 	clients := make(map[int32]bool)
 	for i := range h.Ops {
 		op := &h.Ops[i]
@@ -49,7 +50,7 @@ func (c *historyCheck) object(file historyFile, n int) (string, linear.Verdict, 
 	}
 	r.Verdict, r.Why, r.Searched = res.Verdict.String(), res.Reason, res.Searched
 	if res.Violation != nil {
-		r.Why = res.Violation.Text
+		r.Why = files.Explain(res.Violation)
 	}
 	r.setPicture(page, res.Violation, err)
 	basis := ""
@@ -61,5 +62,5 @@ func (c *historyCheck) object(file historyFile, n int) (string, linear.Verdict, 
 	}
 	text := fmt.Sprintf("%s: %s, %d operations of %d clients (%d reads), %d of unknown outcome, %d failed: %s", r.Name, r.Object,
 		r.Operations, r.Clients, r.Reads, r.Unknown, r.Failed, r.Verdict)
-	return text + basis + report.Prefixed("\n  ", r.Why) + r.pictureText(), res.Verdict, c.lines.Encode(r)
+	return text + basis + report.Prefixed("\n  ", r.whyText()) + r.pictureText(), res.Verdict, c.lines.Encode(r)
 }

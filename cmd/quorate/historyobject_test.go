@@ -27,7 +27,7 @@ func TestHistoryCheckObjects(t *testing.T) {
 	}{
 		{"linearizable", aStore, exitHolds, []string{"seed-7: key-value, 3 operations of 2 clients (1 reads), 1 of unknown outcome, 0 failed: linearizable", "is based on 2 answered"}},
 		{"no answer", []string{aStore[0], aStore[2]}, exitLimit, []string{"failed: undecided", "nothing was checked"}},
-		{"a stale read", stale, exitViolated, []string{"failed: not linearizable", "client 1 then received (called at 20ns): a: get 1", "picture: "}},
+		{"a stale read", stale, exitViolated, []string{"failed: not linearizable", `a stale read, for the key "a"`, `line 6  client 1  20ns to 24ns  get      returns "1"`, "picture: "}},
 		{"another object", append([]string{`{"v":1,"type":"history","object":"queue","run":"r","clock":"ns"}`}, aStore[1:]...), exitUsage, []string{`history.ndjson:1: `, `found "queue"`}},
 		{"malformed", append(append([]string{}, aStore...), `{"type":"pop"}`), exitUsage, []string{"history.ndjson:6: ", `"pop"`}},
 		{"torn", append(append([]string{}, aStore...), `{"type":"get","cl`), exitUsage, []string{"history.ndjson:6: "}},

@@ -43,7 +43,8 @@ type Report struct {
 // malformed, if the picture cannot be written, or if the two checks disagree, which indicates a bug in them.
 //
 // The verdict comes from the log check, which subsumes the register: a read must return the last record below its
-// end offset. The register search only confirms it. The verdict is undecided only if no operation was answered.
+// end offset. The register search only confirms it. The verdict is undecided only if no operation was answered,
+// or if the clock hides the order of a client's operations.
 func Check(h *History, log []Record, opt Options) (*Report, error) {
 	ids := newNames(h)
 	ops := make([]linear.Op, len(h.Ops))
@@ -57,7 +58,7 @@ func Check(h *History, log []Record, opt Options) (*Report, error) {
 		}
 		registers[i] = linear.RegisterOp{Client: op.Client, Write: op.Kind == linear.Append, Outcome: op.Outcome, Call: op.Call, Return: op.Return, Value: value}
 	}
-	to := linear.Options{Start: linear.State{End: h.Start}, Whole: opt.Whole, Gaps: !opt.Dense, Name: ids.name}
+	to := linear.Options{Start: linear.State{End: h.Start}, Whole: opt.Whole, Gaps: !opt.Dense, InClientOrder: true, Name: ids.name}
 	for _, r := range log {
 		to.Log = append(to.Log, linear.Entry{Value: ids.id(r.Value), Internal: r.Internal})
 	}

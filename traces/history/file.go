@@ -20,13 +20,13 @@ import (
 // Errors in it are [*ndjson.FileError], with file, line and byte.
 func Open(path string) (*History, error) {
 	lines, err := ndjson.Open(path)
-	return closing(lines, err, read)
+	return closing(lines, err, new(Run).readLog)
 }
 
 // Read reads a history from r. The name is used in errors; the suffix .zst means that r is compressed.
 func Read(r io.Reader, name string) (*History, error) {
 	lines, err := ndjson.NewLines(r, name)
-	return closing(lines, err, read)
+	return closing(lines, err, new(Run).readLog)
 }
 
 // closing calls read on opened lines, and then closes them.
@@ -38,7 +38,8 @@ func closing[H any](lines *ndjson.Lines, err error, read func(*ndjson.Lines) (*H
 	return read(lines)
 }
 
-func read(lines *ndjson.Lines) (*History, error) {
+// readLog reads the history of a log, and notes the sources of its operations.
+func (r *Run) readLog(lines *ndjson.Lines) (*History, error) {
 	h := &History{}
 	appended := make(map[string]int64) // value → line
 	var s ndjson.Scanner
@@ -74,7 +75,7 @@ func read(lines *ndjson.Lines) (*History, error) {
 				}
 				appended[l.op.Value] = lines.Line()
 			}
-			h.Ops = append(h.Ops, l.op)
+			h.Ops, r.sources = append(h.Ops, l.op), append(r.sources, source{line: lines.Line()})
 		}
 	}
 }

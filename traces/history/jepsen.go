@@ -44,6 +44,8 @@ type jepsen struct {
 	open   map[int32]pending // by process
 	faults map[string]int    // open marks, by fault name
 	order  jepsenOrder
+	// sources has an entry for each operation.
+	sources []source
 
 	// The first operation decides these for all.
 	object      string
@@ -61,7 +63,7 @@ type pair struct {
 	value edn.Value
 }
 
-func readJepsen(lines *ndjson.Lines) (*Objects, error) {
+func (r *Run) readJepsen(lines *ndjson.Lines) (*Objects, error) {
 	j := &jepsen{
 		Objects: &Objects{Header: Header{Run: lines.Name(), Clock: "index"}, Object: KeyValue},
 		in:      jepsenLines{lines}, open: map[int32]pending{}, faults: map[string]int{},
@@ -77,6 +79,7 @@ func readJepsen(lines *ndjson.Lines) (*Objects, error) {
 			for _, p := range j.open {
 				j.Ops[p.op].Return = index
 			}
+			r.sources, r.jepsenObject = j.sources, j.object
 			return j.Objects, nil
 		}
 		if err == nil {
@@ -163,7 +166,7 @@ func (j *jepsen) invoke(index int64, client int32, entry *edn.Value) (err error)
 		return err
 	}
 	j.open[client] = pending{op: len(j.Ops), invocation: *entry, argument: value, notBefore: j.order.latest}
-	j.Ops = append(j.Ops, op)
+	j.Ops, j.sources = append(j.Ops, op), append(j.sources, source{line: j.in.At().Line})
 	return nil
 }
 
@@ -174,7 +177,7 @@ func (j *jepsen) complete(index int64, client int32, entry *edn.Value) error {
 	}
 	delete(j.open, client)
 	op := &j.Ops[p.op]
-	op.Return = index
+	op.Return, j.sources[p.op].completed = index, j.in.At().Line
 	switch kind := entry.Get(":type"); kind.Text {
 	case ":ok":
 		op.Outcome = linear.Known

@@ -45,28 +45,38 @@ func ObjectOf(path string) (string, error) {
 	if isJepsen(lines) {
 		return KeyValue, nil
 	}
-	var head struct{ Object string }
-	if text, err := lines.Next(); err != nil || json.Unmarshal(text, &head) != nil {
+	text, err := lines.Next()
+	if err != nil {
 		return "", nil
 	}
-	return head.Object, nil
+	return objectIn(text), nil
+}
+
+// objectIn returns the object type that a header names, or "".
+func objectIn(header []byte) string {
+	var head struct{ Object string }
+	if json.Unmarshal(header, &head) != nil {
+		return ""
+	}
+	return head.Object
 }
 
 // OpenObjects is like Open, for a history of objects. It reads a Jepsen history in EDN as a [KeyValue] history.
 func OpenObjects(path string) (*Objects, error) {
 	lines, err := ndjson.Open(path)
-	return closing(lines, err, readObjects)
+	return closing(lines, err, new(Run).readObjects)
 }
 
 // ReadObjects reads a history of objects from r; the name is as in [Read].
 func ReadObjects(r io.Reader, name string) (*Objects, error) {
 	lines, err := ndjson.NewLines(r, name)
-	return closing(lines, err, readObjects)
+	return closing(lines, err, new(Run).readObjects)
 }
 
-func readObjects(lines *ndjson.Lines) (*Objects, error) {
+// readObjects reads a history of objects, and notes the sources of its operations.
+func (r *Run) readObjects(lines *ndjson.Lines) (*Objects, error) {
 	if isJepsen(lines) {
-		return readJepsen(lines)
+		return r.readJepsen(lines)
 	}
 	h := &Objects{}
 	var s ndjson.Scanner
@@ -91,7 +101,7 @@ func readObjects(lines *ndjson.Lines) (*Objects, error) {
 		case l.kind == "mark":
 			h.Marks = append(h.Marks, l.mark)
 		default:
-			h.Ops = append(h.Ops, l.object())
+			h.Ops, r.sources = append(h.Ops, l.object()), append(r.sources, source{line: lines.Line()})
 		}
 	}
 }
@@ -196,7 +206,7 @@ func (h *Objects) Model() linear.Object {
 	return linear.ClusterID()
 }
 
-// Check decides whether the history is linearizable, if any operation was answered.
+// Check decides whether the history is linearizable, if any operation was answered. It keeps each client's order.
 // The default limits are 100,000 operations for each independent
 // part, and 30 seconds. If the history is not linearizable and picture is not empty, Check writes a page with the
 // operations and marks to that path. If the page cannot be written, Check returns both the result and an error.
@@ -204,6 +214,7 @@ func (h *Objects) Check(l linear.Limits, picture string) (linear.Result, error) 
 	l.Ops = cmp.Or(l.Ops, 100_000)
 	l.Time = cmp.Or(l.Time, 30*time.Second)
 	model := h.Model()
+	model.InClientOrder = true
 	if len(h.Ops) > 0 {
 		model.Time = h.since(slices.MinFunc(h.Ops, func(a, b linear.ObjectOp) int { return cmp.Compare(a.Call, b.Call) }).Call)
 	}
