@@ -22,6 +22,21 @@ type facts struct {
 	messages  map[connection]span // correlation ids
 	events    map[recorded]span   // sequence numbers
 	time, log span                // Unix milliseconds and offsets
+	lives     map[event.Node]life
+}
+
+// life is what some files show of one disk.
+type life struct {
+	// firstStart is the lowest incarnation. shortest is the least end of its log, and committed the most that it has stored as committed.
+	firstStart          int32
+	shortest, committed int64
+}
+
+func (f *facts) noteLife(disk event.Node, l life) {
+	if old, ok := f.lives[disk]; ok {
+		l = life{min(l.firstStart, old.firstStart), min(l.shortest, old.shortest), max(l.committed, old.committed)}
+	}
+	f.lives[disk] = l
 }
 
 type incarnation struct{ node, inc int32 }
@@ -57,7 +72,7 @@ func newFacts() *facts {
 	return &facts{
 		disks: map[event.Node]bool{}, formatted: map[int32]span{}, processes: map[incarnation]map[int64]bool{},
 		clusters: map[string]bool{}, voters: map[int32]bool{},
-		messages: map[connection]span{}, events: map[recorded]span{}, time: noSpan, log: noSpan,
+		messages: map[connection]span{}, events: map[recorded]span{}, time: noSpan, log: noSpan, lives: map[event.Node]life{},
 	}
 }
 
@@ -119,6 +134,7 @@ func (f *facts) noteEvent(e *event.Event, own recorded) {
 		widen(f.events, own, span{e.Seq, e.Seq})
 	}
 	f.disks[e.Node] = true
+	f.noteLife(e.Node, life{e.Inc, e.State.LogEnd, min(e.State.HighWatermark, e.State.Flushed)})
 	for _, v := range e.State.Voters {
 		f.voters[v.ID] = true
 	}
@@ -163,6 +179,9 @@ func (f *facts) add(o *facts) {
 	}
 	for key, s := range o.events {
 		widen(f.events, key, s)
+	}
+	for disk, l := range o.lives {
+		f.noteLife(disk, l)
 	}
 	f.time, f.log = f.time.with(o.time), f.log.with(o.log)
 }

@@ -13,7 +13,7 @@ import (
 // A directory with one unbroken sequence of files for each node stays together. Beyond that, files are joined if they
 // continue or repeat each other, or have exchanged a message. The nearest in the tree are joined first, and none that
 // contradict each other. The remaining groups are joined if one adds to another: other nodes of the same cluster
-// at the same time, new disks of some nodes, or a node that the other's files name but lack.
+// at the same time, the same disks at a later time, new disks of some nodes, or a node that the other's files name but lack.
 
 // group is some files of one run.
 type group struct {
@@ -328,6 +328,7 @@ func groupRuns(sources []*source) []*group {
 	links := pairsOf(groups, linked)
 	joinAll(links, func(a, b *group) bool { return !a.contradicts(b) })
 	joinAll(pairsOf(groups, complement), func(a, b *group) bool { return complement(a, b) && !a.contradicts(b) })
+	joinAll(pairsOf(groups, resumesInPlace), resumesInPlace)
 	joinAll(pairsOf(groups, replacesDisks), replacesDisks)
 	joinAll(pairsOf(groups, completes), completes)
 	for _, p := range links {
@@ -336,6 +337,7 @@ func groupRuns(sources []*source) []*group {
 	}
 	withholdVerdicts(pairsOf(groups, undecidable), "it has other nodes at the same offsets, but no time or process in common with this run")
 	withholdVerdicts(pairsOf(groups, mayComplete), "it may be this cluster before or after some nodes began new recordings")
+	withholdVerdicts(pairsOf(groups, mayHaveGoneBack), "it was recorded on the same disks, which may have gone back to older copies in between")
 	return slices.DeleteFunc(groups, func(g *group) bool { return g.joined != nil })
 }
 
