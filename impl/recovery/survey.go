@@ -111,6 +111,8 @@ type Rewind struct {
 	Dir string
 	// Losses are the records, and the copies that still have them.
 	Losses []Loss
+	// Concurrent is set if all those copies were still written after Dir had parted from them, as by another quorum.
+	Concurrent bool
 }
 
 // findRewind returns nil unless the copies show that a voter's log was rewound.
@@ -127,11 +129,13 @@ func (c *comparison) findRewind() *Rewind {
 		return nil
 	}
 	c.replay(append(originals, found))
-	rewind := &Rewind{Dir: found.dir}
+	rewind := &Rewind{Dir: found.dir, Concurrent: true}
 	for _, o := range originals {
 		loss := Loss{Copy: o.dir, From: found.history.shared(o.history), To: o.history.end().end}
 		loss.Committed = o.committed > loss.From
 		loss.describe(found, o)
+		parted, _ := found.history.fork(o.history)
+		rewind.Concurrent = rewind.Concurrent && parted != nil && o.history.lastTime() > parted.time
 		rewind.Losses = append(rewind.Losses, loss)
 	}
 	return rewind

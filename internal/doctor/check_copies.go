@@ -99,8 +99,39 @@ func (c *cluster) inMetadata(format string, args ...any) evidence {
 	return evidence{File: c.copies.Checked, Text: fmt.Sprintf(format, args...)}
 }
 
+// reportFork reports copies that look like a rewind, if separate quorums fit them too. It returns whether they do.
+func (c *checker) reportFork(rewind *recovery.Rewind) bool {
+	later, loss := c.copyAt(rewind.Dir), rewind.Losses[0]
+	other := c.copyAt(loss.Copy)
+	isOtherNode := func(l recovery.Loss) bool { return later.Node < 0 || c.copyAt(l.Copy).Node != later.Node }
+	hasRival := slices.ContainsFunc(c.report.Findings, func(f diagnosis.Finding) bool { return f.Cause == diagnosis.VotersDiffer })
+	summary := fmt.Sprintf("%s and %s have different records from offset %d on", other.Name, later.Name, loss.From)
+	switch {
+	case rewind.Concurrent:
+		summary += ", and both were still written after they had parted"
+	case slices.ContainsFunc(rewind.Losses, isOtherNode):
+		return false
+	case !hasRival:
+		summary += fmt.Sprintf(": either two nodes have the id %d, or that node has begun again without these records", later.Node)
+	}
+	if hasRival { // that finding has the cause
+		c.fails(summary, later.Node)
+		return true
+	}
+	describe := func(own metadatalog.Copy) evidence {
+		return evidence{File: own.Name, Text: fmt.Sprintf("this copy of %s ends at offset %d in epoch %d", diagnosis.Nodes(own.Node), own.End, own.Epoch)}
+	}
+	f := c.failsBecause(diagnosis.OtherHistory, one(later.Node), summary, describe(other), describe(later))
+	f.Advice = "Keep both copies. Find out whether a process runs on each: run the doctor with -bootstrap-controller and the address of every controller. " +
+		"If both run, they are separate quorums (docs/doctor.md, \"More than one leader\"). If the older copy is the node's former disk, see docs/recovery.md."
+	return true
+}
+
 // reportRewind names the voter whose log was emptied or restored, and the copies that have the lost records.
 func (c *checker) reportRewind(rewind *recovery.Rewind) {
+	if c.reportFork(rewind) {
+		return
+	}
 	lacking := c.copyAt(rewind.Dir)
 	evidence := []diagnosis.Evidence{{File: lacking.Name, Text: fmt.Sprintf("this log was written later than the following, but without their records. It ends at offset %d in epoch %d", lacking.End, lacking.Epoch)}}
 	most := rewind.Losses[0]

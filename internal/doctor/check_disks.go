@@ -48,7 +48,7 @@ func (c *checker) disksMatch() {
 		} else {
 			report(diagnosis.FailedDirectory, n.failedDirs, "%s has taken a log directory offline%s")
 		}
-		report(diagnosis.StrayPartition, n.strays, "%s has partitions that the metadata does not know, and sets them aside as stray%s")
+		report(diagnosis.StrayPartition, n.strays, "%s has partitions that count as stray, since its metadata does not assign them to it%s")
 		report(diagnosis.DamagedFile, n.unidentified, "%s has partitions with a damaged partition.metadata%s")
 		report(diagnosis.LostPartition, n.lost, "%s has lost messages of partitions for which it counts as in sync%s")
 		report(diagnosis.LostPartition, n.damaged, "%s has damaged segments, whose messages consumers cannot read%s")

@@ -44,6 +44,9 @@ func (c *checker) oneLeader() {
 			return
 		}
 	}
+	if c.sharesLeadersID(leaders) {
+		return
+	}
 	noMajority, majorityLost := diagnosis.MajorityLost(c.voters, down)
 	hasLasted := len(c.logs.Leaderless) > 0 && last(c.logs.Leaderless, 1)[0].Long() >= patience
 	restarting := slices.DeleteFunc(slices.Clone(c.voters), func(id int32) bool { return !c.down[id] && !c.justStopped(c.node(id)) })
@@ -78,4 +81,53 @@ func (c *checker) oneLeader() {
 	default:
 		c.unknown("there is no leader at the end of the logs, but the nodes were shut down or an election is in progress", controllerLogs+orControllers)
 	}
+}
+
+// sharesLeadersID reports two nodes with one id that each lead a quorum, and returns whether that decides the property.
+func (c *checker) sharesLeadersID(leaders []*Response) bool {
+	report := func(id int32, all ...evidence) {
+		f := c.failsBecause(diagnosis.VotersDiffer, one(id), fmt.Sprintf("two running nodes have the id %d, and lead separate quorums", id), all...)
+		f.Advice = "Give each node its own node.id, and all of them the same voters. Keep the node with your data (docs/doctor.md, \"More than one leader\")."
+		f.Command = "grep -E 'node.id|controller.quorum' CONFIG"
+	}
+	for i, l := range leaders {
+		for _, other := range leaders[:i] {
+			if l.quorum.LeaderID == other.quorum.LeaderID && other.isOtherLeader(l) {
+				report(l.quorum.LeaderID, other.evidence(), l.evidence())
+				return true
+			}
+		}
+	}
+	switch r := c.logs.Rivals; {
+	case r == nil:
+	case r.Overlap && !c.asked:
+		report(r.Node, r.Evidence...)
+		return true
+	case !c.asked:
+		c.unknown(fmt.Sprintf("node %d has won the same epoch in %s and in %s: two nodes may have that id, or it has begun again without its data",
+			r.Node, r.Evidence[0].File, r.Evidence[1].File), "-bootstrap-controller with the address of each process")
+		return len(c.voters) <= 1 // the mixed logs of a sole voter show nothing else about its leader
+	default: // the logs may be old, or the probe may have reached only one of the two
+		c.note("Two processes with the node id %d have won the same epoch: %s; %s", r.Node, r.Evidence[0], r.Evidence[1])
+	}
+	return false
+}
+
+// isOtherLeader reports whether two responses with one leader id cannot describe the same process, although one node may have
+// several addresses. They then differ in that leader's entry among the voters, or the later is behind the earlier.
+func (r *Response) isOtherLeader(o *Response) bool {
+	id := r.quorum.LeaderID
+	directory := func(r *Response) (dir [16]byte) {
+		if i := slices.IndexFunc(r.quorum.CurrentVoters, func(v replicaState) bool { return v.ReplicaID == id }); i >= 0 {
+			dir = r.quorum.CurrentVoters[i].ReplicaDirectoryID
+		}
+		return dir
+	}
+	return differ(r.voters[id], o.voters[id]) || differ(directory(r), directory(o)) || r.later.isBehind(progressOf(o)) || o.later.isBehind(progressOf(r))
+}
+
+// differ reports whether two values are known, and not equal.
+func differ[T comparable](a, b T) bool {
+	var unknown T
+	return a != unknown && b != unknown && a != b
 }

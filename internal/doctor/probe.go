@@ -59,6 +59,8 @@ type Response struct {
 	dropped bool
 	// quorum is the DescribeQuorum response of a leader, which a broker forwards. It is nil for other nodes.
 	quorum *kmsg.DescribeQuorumResponseTopicPartition
+	// later is what the same leader has reported after all first responses, if several addresses name it. Otherwise it is nil.
+	later *progress
 	// cause is kraftd's own diagnosis, and voters holds the addresses of the voters.
 	cause  diagnosis.Cause
 	voters map[int32]string
@@ -213,5 +215,6 @@ func (p *Probe) ask(ctx context.Context) (all []Response) {
 	for i := range all {
 		all[i].given = slices.Contains(p.Addresses, all[i].Address) || slices.Contains(p.Brokers, all[i].Address)
 	}
+	p.askLeadersAgain(ctx, all)
 	return all
 }

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"regexp"
@@ -96,4 +97,39 @@ func (r *Response) stranger(id int32, view *brokerView) string {
 		return fmt.Sprint("broker ", r.responders[i])
 	}
 	return fmt.Sprint("node ", r.responders[i])
+}
+
+// progress is a leader's epoch and high watermark, which together never decrease.
+type progress struct{ epoch, highWatermark int64 }
+
+func progressOf(r *Response) *progress {
+	return &progress{int64(r.quorum.LeaderEpoch), r.quorum.HighWatermark}
+}
+
+// isBehind is false if p is nil.
+func (p *progress) isBehind(o *progress) bool {
+	return p != nil && cmp.Or(cmp.Compare(p.epoch, o.epoch), cmp.Compare(p.highWatermark, o.highWatermark)) < 0
+}
+
+// askLeadersAgain repeats DescribeQuorum at the given addresses, if several name the same leader. Nodes with equal configurations differ
+// only in their progress.
+func (p *Probe) askLeadersAgain(ctx context.Context, all []Response) {
+	named := map[int32]int{}
+	for _, r := range all {
+		if r.given && r.quorum != nil {
+			named[r.quorum.LeaderID]++
+		}
+	}
+	inParallel(len(all), func(i int) {
+		r, probe := &all[i], p
+		if !r.given || r.quorum == nil || named[r.quorum.LeaderID] < 2 {
+			return
+		}
+		if r.broker == nil {
+			probe = p.toControllers()
+		}
+		if again := probe.query(ctx, r.Address, describeQuorum); again.quorum != nil && again.quorum.LeaderID == r.quorum.LeaderID {
+			r.later = progressOf(&again)
+		}
+	})
 }

@@ -208,8 +208,9 @@ var clusterCauses = []entry{
 	{Unreachable, "cannot reach another node", "Start that node. If it is running, check its address and the firewall.", "nc -vz HOST PORT", nil},
 	{Migration, "waits in the migration from ZooKeeper", "Restart every broker with zookeeper.metadata.migration.enable=true, controller.quorum.voters and controller.listener.names, " +
 		"and enable the migration on every controller. Move partitions away from brokers that no longer exist.", "grep -E 'migration|controller.quorum|controller.listener' CONFIG", nil},
-	{StrayPartition, "has a partition that the metadata does not assign to it", "If its topic was deleted on purpose, the partition is no longer needed. Otherwise keep its directory, which still holds the messages: " +
-		"the controllers have lost metadata, and `kraftd recover` prints a plan from the brokers' copies.", compare, nil},
+	{StrayPartition, "has a partition that the metadata does not assign to it", "Keep its directory, which still holds the messages. The partition does not show why it is here: " +
+		"it may have been deleted or moved while the broker was away, or copied from another broker or cluster, or the metadata that was read may be incomplete. " +
+		"To tell, compare the metadata logs of all nodes.", compare, nil},
 	{LostPartition, "has lost the messages of a partition", "Check that the broker has the right volumes. If the partition's directory exists elsewhere, stop the broker before it accepts more writes, and keep that copy. " +
 		"For a damaged segment, move the leadership to another replica.",
 		"ls -l DIR", nil},

@@ -81,11 +81,12 @@ type Builder struct {
 	// unblocked is the last time that kraftd updated features or removed a registration, which outdates a refused upgrade.
 	unblocked int64
 	// closed holds the times at which a kraftd found the port of each node closed.
-	closed     map[int32][]int64
-	recurring  recurring
-	conditions map[conditionKey]*condition
-	entries    int
-	suspects   []suspect
+	closed      map[int32][]int64
+	recurring   recurring
+	conditions  map[conditionKey]*condition
+	entries     int
+	suspects    []suspect
+	leaderships []*leadership
 	// namesKafka is set once a container or service of a merged log is known to run Kafka.
 	namesKafka bool
 }
@@ -143,6 +144,8 @@ type nodeLog struct {
 	state  nodeState
 }
 
+func (n *nodeLog) isRunning() bool { return n.ran && !n.stopped && !n.failed && !n.state.signalled }
+
 // repeatGap is the longest pause between lines that count as one symptom.
 const repeatGap = 10 * time.Second
 
@@ -196,6 +199,7 @@ func (t *Builder) take(l *logline.Entry) {
 		n = &nodeLog{connected: map[int32]int64{}, refused: map[int32]int64{}, served: map[int32]int64{}, recovered: map[diagnosis.Cause]int64{}}
 		t.nodes[l.Node] = n
 	}
+	wasRunning := n.isRunning()
 	if l.Context == logline.Kraftd {
 		t.kraftdLine(n, l)
 	} else {
@@ -203,6 +207,7 @@ func (t *Builder) take(l *logline.Entry) {
 	}
 	t.condition(l)
 	n.observe(l)
+	t.extendLeadership(w, l, wasRunning && !n.isRunning())
 	n.end = max(n.end, l.When)
 	if marked { // unmarked entries may come from the next process, before it logs its start
 		n.last = l.Place()
@@ -218,6 +223,8 @@ type writer struct {
 	progress int64
 	// kafka is set if its name or its entries are those of a node, and scripted if an image's start script runs it.
 	kafka, scripted bool
+	// leads is its present leadership, or nil.
+	leads *leadership
 }
 
 // attribute gives an entry without a node id the id of its writer, and returns that writer.
@@ -344,6 +351,7 @@ func (t *Builder) transition(n *nodeLog, l *logline.Entry, f *fact) {
 	again := f.stored || n.role == "Prospective" && n.epoch == f.now.epoch // see sweep.take
 	n.ran, n.fetched, n.role, n.epoch, n.leader, n.restored = true, false, f.now.role, f.now.epoch, f.now.leader, f.stored
 	n.state.role = l.Place()
+	t.changeRole(l, f.now)
 	if f.stored && f.now.epoch == 0 && n.led > 0 && n.led < l.When {
 		n.state.emptied = l.Place()
 	}

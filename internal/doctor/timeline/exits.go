@@ -63,11 +63,32 @@ func bugOf(l *logline.Entry, n *nodeLog) diagnosis.Cause {
 	return ""
 }
 
+func bugNamed(name diagnosis.Cause) *diagnosis.Bug {
+	return &diagnosis.Bugs[slices.IndexFunc(diagnosis.Bugs, func(b diagnosis.Bug) bool { return b.Name == name })]
+}
+
+const unknownLeaderAdvice = "Another node has named a leader without the address that this node needs, and the exception does not say which node. " +
+	"Restart this node: its files are intact. Then run the doctor on the logs of all controllers, and compare their releases and listeners. " +
+	"Upgrade any kraftd of 0.9 or earlier (docs/upgrade.md)."
+
+// unknownResponders withdraws the bug LeaderNoAddress unless the logs show that every node which may have sent the response runs
+// Kafka. A kraftd can cause the same exception.
+func (d *diagnoser) unknownResponders() {
+	for _, s := range d.ongoing(func(s *Symptom) bool { return s.Cause == diagnosis.LeaderNoAddress }) {
+		peers := slices.Concat(d.a.Voters, d.a.Nodes)
+		peers = slices.DeleteFunc(peers, func(id int32) bool { return id == s.Node })
+		mayBeKraftd := func(id int32) bool { return d.nodes[id] == nil || d.nodes[id].state.kraftd }
+		if len(d.a.Voters) == 0 || len(peers) == 0 || slices.ContainsFunc(peers, mayBeKraftd) {
+			s.Cause = ""
+		}
+	}
+}
+
 // overlapExits names the bug behind Kafka 3.9's refusal of a voter record, if the voter sets in the logs show one. Two
 // bugs write such a record: a leader that has missed a change after a truncation, and one that accepts two changes at once.
 func (d *diagnoser) overlapExits(p *replay) {
-	i := slices.IndexFunc(diagnosis.Bugs, func(b diagnosis.Bug) bool { return b.Name == diagnosis.StaleVoterSet })
-	for _, s := range d.ongoing(func(s *Symptom) bool { return s.Fatal && diagnosis.Bugs[i].ThrownIn(s.Text+s.Exception) }) {
+	bug := bugNamed(diagnosis.StaleVoterSet)
+	for _, s := range d.ongoing(func(s *Symptom) bool { return s.Fatal && bug.ThrownIn(s.Text+s.Exception) }) {
 		ownGap := func(g *gap) bool { return g.truncation.node == s.Node || len(g.elections) > 0 }
 		switch r := p.replicas[s.Node]; {
 		case slices.ContainsFunc(p.gaps, ownGap):

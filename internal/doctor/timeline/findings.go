@@ -186,6 +186,7 @@ func (t *Builder) diagnose(a *Timeline) {
 	d := &diagnoser{Builder: t, a: a, first: map[diagnosis.Cause]*Symptom{}}
 	p := replayFacts(t.facts)
 	d.overlapExits(p)
+	d.unknownResponders()
 	d.namedCauses()
 	d.voterBugs(p)
 	d.differingVoters()
@@ -276,6 +277,9 @@ func (d *diagnoser) namedCauses() {
 		switch cause {
 		case diagnosis.Configuration, diagnosis.Permissions, diagnosis.FatalFault, diagnosis.StatedError:
 			f.Summary += ": " + s.Stated()
+			if bugNamed(diagnosis.LeaderNoAddress).ThrownIn(text) {
+				f.Advice = unknownLeaderAdvice
+			}
 		case diagnosis.NotFormatted, diagnosis.NodeID, diagnosis.InUse, diagnosis.OutOfMemory, diagnosis.DamagedFile:
 			if !diagnosis.IsConsequence(s.Stated()) { // it names the directory, the ids or the limit
 				f.Summary += ": " + s.Stated()

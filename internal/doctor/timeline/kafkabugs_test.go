@@ -113,7 +113,7 @@ func TestKafkaExits(t *testing.T) {
 		{"removed-voter-answers", "", "Unexpected acknowledgement from non-voter 3", "BeginQuorumEpochResponse"},
 		{"removed-loser", "", "Local replica (1, AAAAAAAAA-kAAAAAAAAAAQ) must be in the set of voters VoterSet(voters={})", ""},
 		{"unknown-leader-resigns", "", "Unknown leader endpoints (Endpoints(endpoints={})) after request or response with leader (4)", "EndQuorumEpochRequest"},
-		{"leader-without-address", "", "Unknown leader endpoints (Endpoints(endpoints={})) after request or response with leader (4)", "VoteResponse"},
+		{"fatal-fault", "", "Unknown leader endpoints (Endpoints(endpoints={})) after request or response with leader (4)", "VoteResponse"},
 		{"fatal-fault", "", "Unknown leader endpoints (Endpoints(endpoints={})) after request or response with leader (4)", "BeginQuorumEpochRequest"},
 		{"leader-with-new-disk", "", fmt.Sprintf(inconsistent, 1, 0), "FetchResponse"},
 		{"leader-with-new-disk", "", fmt.Sprintf(inconsistent, 1, 4), "FetchResponse"},
@@ -137,6 +137,18 @@ func TestKafkaExits(t *testing.T) {
 		requireCauses(t, c.want, "node 1 ", lines)
 		requireCauses(t, "", "", append(lines, n.restarts(20, 0, 1, 2, 3), n.says(21, "Kafka Server started")))
 	}
+}
+
+// The exception does not say who has answered, and a kraftd can cause it too.
+func TestLeaderWithoutAddressNeedsThePeersLogs(t *testing.T) {
+	const one, two, three raftLog = 1, 2, 3
+	exits := []string{one.voters(0, 2, 1, 2, 3), one.follows(0, 1, 2),
+		one.exits(1, "Unknown leader endpoints (Endpoints(endpoints={})) after request or response with leader (4)", "VoteResponse")}
+	leader := []string{two.leads(0, 1, 0)}
+	kraftd := []string{`time=2026-01-02T03:00:00.000Z level=INFO msg="is Follower" node=3 epoch=1 leader=2 logEnd=0 highWatermark=-1`}
+	requireCauses(t, "leader-without-address", "node 1 ", exits, leader, []string{three.follows(0, 1, 2)})
+	requireCauses(t, "fatal-fault", "Unknown leader endpoints", exits, leader, kraftd)
+	requireCauses(t, "fatal-fault", "Unknown leader endpoints", exits, leader)
 }
 
 func TestStaleVoterSet(t *testing.T) {

@@ -16,7 +16,7 @@ func (t *Builder) Timeline() *Timeline {
 	t.from = max(t.from, t.cutoff)
 	a := &Timeline{
 		From: logline.Moment(t.from), To: logline.Moment(t.to), Voters: t.latestVoters(), Nodes: slices.Sorted(maps.Keys(t.nodes)), Truncated: t.truncated,
-		Elections: []Election{}, Leaderless: []Leaderless{}, Signs: []Symptom{},
+		Elections: []Election{}, Leaderless: []Leaderless{}, Signs: []Symptom{}, Rivals: t.rivals(),
 	}
 	for _, f := range t.facts {
 		if f.when == 0 { // from a file without dates, such as the output of a failed start

@@ -43,6 +43,8 @@ type Timeline struct {
 	// partitions and a migration.
 	States     map[int32]*NodeState `json:"-"`
 	Conditions []Condition          `json:"-"`
+	// Rivals is nil unless two processes with one node id lead at the end of their logs.
+	Rivals *Rivals `json:"-"`
 	// Warnings are the messages below ERROR that carry an error, since their node's last start, whether or not they
 	// repeat.
 	Warnings []Symptom `json:"-"`

@@ -1,0 +1,75 @@
+package timeline
+
+import (
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/quorate/quorate/internal/doctor/diagnosis"
+	"github.com/quorate/quorate/internal/doctor/logline"
+)
+
+// leadership is an election that one process has won, by its own log.
+type leadership struct {
+	node, epoch int32
+	// won is the line of the election, and last the latest of the process before its next role or its end.
+	won, last logline.Entry
+	hasEnded  bool
+}
+
+// Rivals are two processes with one node id that have both won an epoch, which a disk that is kept prevents.
+type Rivals struct {
+	Node int32
+	// Overlap is set if the first still led after the second had won. Otherwise its log only lacks its end.
+	Overlap  bool
+	Evidence []diagnosis.Evidence
+}
+
+// changeRole ends the leadership of the process that wrote a line, and begins another if it leads.
+func (t *Builder) changeRole(l *logline.Entry, now view) {
+	w := t.writers[l.Source]
+	if w.leads != nil && w.leads.node == l.Node {
+		w.leads.hasEnded, w.leads = true, nil
+	}
+	if now.role == "Leader" && !l.Undated && hasDate(l.When) && len(t.leaderships) < MaxFacts {
+		w.leads = &leadership{node: l.Node, epoch: now.epoch, won: l.Place(), last: l.Place()}
+		t.leaderships = append(t.leaderships, w.leads)
+	}
+}
+
+// extendLeadership records a further line of a process, which may be its last.
+func (t *Builder) extendLeadership(w *writer, l *logline.Entry, endsProcess bool) {
+	switch {
+	case w.leads == nil || w.leads.node != l.Node:
+	case endsProcess:
+		t.changeRole(l, view{})
+	case !l.Undated && l.When > w.leads.last.When:
+		w.leads.last = l.Place()
+	}
+}
+
+// rivals returns two processes of one node that lead the same epoch at the end of their logs, or nil.
+func (t *Builder) rivals() (found *Rivals) {
+	current := slices.DeleteFunc(slices.Clone(t.leaderships), func(l *leadership) bool { return l.hasEnded })
+	for _, first := range current {
+		for _, second := range current {
+			isRival := first.node == second.node && first.epoch == second.epoch && first.won.When < second.won.When
+			if !isRival || mayBeOneLine(first.won.When, second.won.When) || found != nil && found.Overlap {
+				continue
+			}
+			won := diagnosis.Nodes(first.node) + " becomes the leader of epoch " + strconv.Itoa(int(first.epoch))
+			found = &Rivals{Node: first.node, Overlap: first.last.When > second.won.When, Evidence: []diagnosis.Evidence{
+				evidenceOf(&first.won, won), evidenceOf(&second.won, won+" too"), evidenceOf(&first.last, "the last line of the first process"),
+			}}
+		}
+	}
+	return found
+}
+
+// mayBeOneLine reports whether two times may be those of one line in two logs, which can differ in precision and in time zone.
+func mayBeOneLine(a, b int64) bool {
+	apart := time.Duration(b - a)
+	apart = (apart - apart.Round(15*time.Minute)).Abs()
+	lacksFraction := a%int64(time.Second) == 0 || b%int64(time.Second) == 0
+	return apart < 10*time.Millisecond || lacksFraction && apart < time.Second
+}
