@@ -223,15 +223,15 @@ type writer struct {
 	progress int64
 	// kafka is set if its name or its entries are those of a node, and scripted if an image's start script runs it.
 	kafka, scripted bool
-	// leads is its present leadership, or nil.
-	leads *leadership
+	// leads has the present leadership of each node. A merged file can hide that several processes have written it.
+	leads map[int32]*leadership
 }
 
 // attribute gives an entry without a node id the id of its writer, and returns that writer.
 func (t *Builder) attribute(l *logline.Entry) *writer {
 	w := t.writers[l.Source]
 	if w == nil {
-		w = &writer{node: -1, kafka: containsAny(l.Source, "kafka", "broker", "controller", "kraft")}
+		w = &writer{node: -1, leads: map[int32]*leadership{}, kafka: containsAny(l.Source, "kafka", "broker", "controller", "kraft")}
 		t.writers[l.Source] = w
 	}
 	w.kafka = w.kafka || l.Node >= 0 || l.Logger == "Kafka$"

@@ -28,23 +28,24 @@ type Rivals struct {
 // changeRole ends the leadership of the process that wrote a line, and begins another if it leads.
 func (t *Builder) changeRole(l *logline.Entry, now view) {
 	w := t.writers[l.Source]
-	if w.leads != nil && w.leads.node == l.Node {
-		w.leads.hasEnded, w.leads = true, nil
+	if own := w.leads[l.Node]; own != nil {
+		own.hasEnded = true
+		delete(w.leads, l.Node)
 	}
 	if now.role == "Leader" && !l.Undated && hasDate(l.When) && len(t.leaderships) < MaxFacts {
-		w.leads = &leadership{node: l.Node, epoch: now.epoch, won: l.Place(), last: l.Place()}
-		t.leaderships = append(t.leaderships, w.leads)
+		w.leads[l.Node] = &leadership{node: l.Node, epoch: now.epoch, won: l.Place(), last: l.Place()}
+		t.leaderships = append(t.leaderships, w.leads[l.Node])
 	}
 }
 
 // extendLeadership records a further line of a process, which may be its last.
 func (t *Builder) extendLeadership(w *writer, l *logline.Entry, endsProcess bool) {
-	switch {
-	case w.leads == nil || w.leads.node != l.Node:
+	switch own := w.leads[l.Node]; {
+	case own == nil:
 	case endsProcess:
 		t.changeRole(l, view{})
-	case !l.Undated && l.When > w.leads.last.When:
-		w.leads.last = l.Place()
+	case !l.Undated && l.When > own.last.When:
+		own.last = l.Place()
 	}
 }
 
