@@ -19,6 +19,10 @@ type interval struct {
 
 func (in interval) isInstantAt(time int64) bool { return in.call == time && in.finish == time }
 
+func compareIntervals(a, b interval) int {
+	return cmp.Or(cmp.Compare(a.call, b.call), cmp.Compare(a.finish, b.finish))
+}
+
 // turn is the place of an operation among those of its client. It stays valid if other operations are left out.
 type turn struct {
 	client int32
@@ -58,6 +62,36 @@ func clientOrderOf(n int, at func(i int) interval) *clientOrder {
 	return c
 }
 
+// UnorderedClients returns, in ascending order, the clients of n operations that get no order of their own because two of their
+// answered operations overlap, although two others touch.
+func UnorderedClients(n int, at func(i int) ObjectOp) (clients []int32) {
+	timing := func(i int) interval {
+		op := at(i)
+		return interval{op.Client, op.Outcome, op.Call, op.Return}
+	}
+	if isSpacedOut(n, timing) {
+		return nil
+	}
+	answered := map[int32][]interval{}
+	for i := range n {
+		if in := timing(i); in.outcome == Known {
+			answered[in.client] = append(answered[in.client], in)
+		}
+	}
+	for client, own := range answered {
+		slices.SortFunc(own, compareIntervals)
+		overlaps, touches := false, false
+		for i := 1; i < len(own); i++ {
+			overlaps, touches = overlaps || own[i].call < own[i-1].finish, touches || own[i].call == own[i-1].finish
+		}
+		if overlaps && touches {
+			clients = append(clients, client)
+		}
+	}
+	slices.Sort(clients)
+	return clients
+}
+
 // isSpacedOut reports whether each operation is called after the return of all that are listed before it for its client.
 func isSpacedOut(n int, at func(i int) interval) bool {
 	free := map[int32]*int64{}
@@ -86,9 +120,7 @@ func (c *clientOrder) addClient(all []interval, own []int32) (hasTies bool) {
 			answered = append(answered, i)
 		}
 	}
-	slices.SortStableFunc(answered, func(i, j int32) int {
-		return cmp.Or(cmp.Compare(all[i].call, all[j].call), cmp.Compare(all[i].finish, all[j].finish))
-	})
+	slices.SortStableFunc(answered, func(i, j int32) int { return compareIntervals(all[i], all[j]) })
 	isOneThread := true // a number that several threads share implies no order
 	for n, i := range answered {
 		c.certain[i].position = int32(n)

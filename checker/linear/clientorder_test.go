@@ -61,6 +61,43 @@ func busyStore(r *rand.Rand, clients, keys, each int, tick int64) []ObjectOp {
 	return ops
 }
 
+// withConditions turns some writes of a correct history into deletes and compare-and-sets, and adds unanswered ones that never take effect.
+func withConditions(r *rand.Rand, ops []ObjectOp) []ObjectOp {
+	deleted := map[string]bool{}
+	for i := range ops {
+		if in := ops[i].Input.(*KeyValueOp); in.Kind == Put && r.IntN(3) == 0 {
+			deleted[in.Value], *in = true, KeyValueOp{Kind: Delete}
+		}
+	}
+	for i, op := range slices.Clone(ops) {
+		switch in := op.Input.(*KeyValueOp); {
+		case in.Kind == Get && deleted[in.Value]:
+			*in = KeyValueOp{Kind: Get}
+		case in.Kind == Get && r.IntN(8) == 0:
+			*in = KeyValueOp{Kind: CompareAndSet, Old: "never written", Value: fmt.Sprint("refused ", i)}
+			ops[i].Reads = false
+		}
+		if r.IntN(25) == 0 {
+			op.Client, op.Outcome, op.Reads = int32(100+i), Unknown, false
+			op.Input = &KeyValueOp{Kind: []KeyValueKind{Put, Put, Delete, CompareAndSet}[r.IntN(4)], Value: fmt.Sprint("lost ", i)}
+			ops = append(ops, op)
+		}
+	}
+	return ops
+}
+
+// Unanswered operations stay possible to the end. The search must not try each subset of them.
+func TestTiesWithManyTimeouts(t *testing.T) {
+	o := KeyValue()
+	o.InClientOrder = true
+	for seed := range uint64(4) {
+		r := rand.New(rand.NewPCG(seed, 5))
+		res, err := CheckObject(withConditions(r, busyStore(r, 10, 2, 500, 300)), o, Limits{Ops: 100_000, Time: -1, Orders: 20_000})
+		require.NoError(t, err)
+		require.Equal(t, Linearizable, res.Verdict, "seed %d: %s", seed, res.Reason)
+	}
+}
+
 // A coarse clock must not cost a correct store its verdict, nor hide one stale read among many operations.
 func TestLongHistoriesWithTies(t *testing.T) {
 	o := KeyValue()

@@ -25,8 +25,10 @@ type joint struct {
 	known, open chain // the remaining answered and unanswered operations, by call time
 	ends        chain // the remaining answered ones, by return time
 	way         []jointStep
-	hash        [2]uint64 // of the operations taken, and the states of all keys
-	failed      map[[2]uint64]keySet
+	hash        [2]uint64 // of the answered operations taken, and the states of all keys
+	spent       *spentOp
+	failed      map[[2]uint64][]jointFailure
+	failures    int
 
 	most, steps, ahead int
 	until              time.Time
@@ -73,6 +75,19 @@ type valueHash struct {
 // jointStep is an operation that was taken, with the state of its key before.
 type jointStep struct{ op, state int32 }
 
+// spentOp is the last of a list of unanswered operations that have taken effect. Lists share their beginnings.
+type spentOp struct {
+	op     int32
+	before *spentOp
+}
+
+// jointFailure records that the remaining operations had no order, once some unanswered ones were spent. They have none
+// if more are spent either, since an unanswered operation need never take effect.
+type jointFailure struct {
+	spent    *spentOp
+	conflict keySet
+}
+
 // keySet is a set of keys. Keys share its bits, so it may have more than were added.
 type keySet uint64
 
@@ -97,7 +112,7 @@ func findJointOrder(o *Object, ops []ObjectOp, turns []turn, l Limits) (Verdict,
 
 func newJoint(o *Object, ops []ObjectOp, turns []turn) *joint {
 	j := &joint{
-		object: o, values: make([]jointValue, 1), ids: map[valueHash][]int32{}, failed: map[[2]uint64]keySet{},
+		object: o, values: make([]jointValue, 1), ids: map[valueHash][]int32{}, failed: map[[2]uint64][]jointFailure{},
 		random: rand.New(rand.NewPCG(uint64(len(ops)), 0)), // seeded, so that the search is deterministic
 	}
 	keys, threads := map[string]int32{}, map[int32]*thread{}
@@ -138,7 +153,9 @@ func newJoint(o *Object, ops []ObjectOp, turns []turn) *joint {
 
 // add completes an operation with the object's hints, and appends it.
 func (j *joint) add(op jointOp) {
-	op.hash = [2]uint64{j.random.Uint64(), j.random.Uint64()}
+	if op.Outcome == Known {
+		op.hash = [2]uint64{j.random.Uint64(), j.random.Uint64()}
+	}
 	if j.object.value != nil {
 		sees, leaves, writes := j.object.value(op.ObjectOp)
 		op.reads, op.writes = leaves == nil, writes
@@ -188,6 +205,7 @@ func (j *joint) take(i, state int32) {
 	j.count(op, -1)
 	if op.Outcome != Known {
 		j.open.take(i)
+		j.spent = &spentOp{i, j.spent}
 		return
 	}
 	j.known.take(i)
@@ -205,6 +223,7 @@ func (j *joint) undo(n int) {
 		j.count(op, 1)
 		if op.Outcome != Known {
 			j.open.give(last.op)
+			j.spent = j.spent.before
 			continue
 		}
 		j.ends.give(last.op)
@@ -263,7 +282,7 @@ func (j *joint) limitReached() bool {
 	j.ahead = max(j.ahead, len(j.way))
 	switch {
 	case j.gaveUp != "":
-	case len(j.failed) > j.most || (j.steps-50_000*j.ahead)/1000 > j.most:
+	case j.failures > j.most || (j.steps-50_000*j.ahead)/1000 > j.most:
 		j.gaveUp = fmt.Sprintf("reached its limit of %d partial orders", j.most)
 	case !j.until.IsZero() && time.Now().After(j.until):
 		j.gaveUp = "ran out of time"

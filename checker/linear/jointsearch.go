@@ -14,15 +14,31 @@ func (j *joint) search() (conflict keySet, found bool) {
 	if j.done() {
 		return 0, true
 	}
-	conflict, isKnown := j.failed[j.hash]
+	conflict, isKnown := j.hasFailed()
 	if !isKnown && !j.limitReached() {
 		if conflict, found = j.branch(); found {
 			return 0, true
 		}
-		j.failed[j.hash] = conflict
+		j.failed[j.hash] = append(j.failed[j.hash], jointFailure{j.spent, conflict})
+		j.failures++
 	}
 	j.undo(start)
 	return conflict, false
+}
+
+// hasFailed reports whether an earlier failure rules out the remaining operations, and returns its keys.
+func (j *joint) hasFailed() (conflict keySet, ok bool) {
+	for _, f := range j.failed[j.hash] {
+		s := f.spent
+		for s != nil && j.ops[s.op].isTaken {
+			s = s.before
+			j.steps++
+		}
+		if s == nil {
+			return f.conflict, true
+		}
+	}
+	return 0, false
 }
 
 // branch is search, but begins with a choice.
@@ -130,7 +146,9 @@ func (j *joint) isObservable(pending *jointOp, before, after int32) bool {
 			if op == pending || op.key != pending.key || op.writes || j.waitsFor(op) != nil {
 				continue
 			}
-			if next := j.step(op, after); next != 0 && next != j.step(op, before) {
+			next := j.step(op, after)
+			isIdle := op.Outcome != Known && next == after // it may as well never take effect
+			if next != 0 && !isIdle && next != j.step(op, before) {
 				return true
 			}
 		}

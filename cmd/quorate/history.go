@@ -41,7 +41,7 @@ first line of a file may name an object (key-value, registry, cluster-id); other
 the history of a log. Other files that look like histories are named on standard error.
 
 The files of one run are checked together. They must lie in one directory and have the same
-header, and either have different clients, or be rotated as in history.ndjson.1.
+header, and have different clients, unless one was restarted, or its file was rotated.
 
 Jepsen's history.edn and history.txt are read as histories of registers (read, write, cas)
 or locks (acquire, release), with or without keys. -initial sets the initial value of a
@@ -122,6 +122,11 @@ type commonReport struct {
 	Object  string `json:"object,omitempty"` // empty for the history of a log
 	Verdict string `json:"verdict"`
 	Why     string `json:"why,omitempty"`
+	// Files are those of a run that has several. SharedLabel is set if a history that was checked separately may be of the same run.
+	Files       []string `json:"files,omitempty"`
+	SharedLabel bool     `json:"sharedLabel,omitempty"`
+	// UnorderedClients are those whose own order was not checked, although the times leave it open.
+	UnorderedClients []int32 `json:"unorderedClients,omitempty"`
 	// Picture is the path of the page. NoPicture is the reason why none was written.
 	Picture   string `json:"picture,omitempty"`
 	NoPicture string `json:"noPicture,omitempty"`
@@ -141,6 +146,13 @@ func (j *commonReport) setPicture(page string, violation *linear.Violation, err 
 
 // whyText indents the further lines of the reason.
 func (j *commonReport) whyText() string { return strings.ReplaceAll(j.Why, "\n", "\n  ") }
+
+func (j *commonReport) unorderedText() string {
+	if len(j.UnorderedClients) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("; only the times order the operations of the clients %v, since some of them overlap", j.UnorderedClients)
+}
 
 func (j *commonReport) pictureText() string {
 	return report.Prefixed("\n  picture: ", j.Picture) + report.Prefixed("\n  no picture: ", j.NoPicture)
@@ -283,12 +295,13 @@ func (c *historyCheck) check(file historyFile, n int) (*historyReport, linear.Ve
 	}
 	s := &res.Stats
 	r := &historyReport{
-		commonReport: commonReport{Name: file.title(), Run: res.Run, Verdict: res.Verdict.String(), Why: res.Why},
+		commonReport: file.report(res.Run),
 		Operations:   s.Ops(), Clients: s.Clients, Appends: s.Appends, Reads: s.Reads,
 		Known: s.Known, Unknown: s.Unknown, Failed: s.Failed,
 		LeaderChanges: s.LeaderChanges, InFailover: s.InFailover, ConcurrentReads: s.ConcurrentReads,
 		Log: partOf(&res.Log), Register: partOf(&res.Register),
 	}
+	r.Verdict, r.Why, r.UnorderedClients = res.Verdict.String(), res.Why, run.UnorderedClients()
 	if v := res.Log.Violation; v != nil {
 		r.Why = run.Explain(v)
 	}

@@ -19,6 +19,8 @@ type historyFile struct {
 	name, path string
 	searched   bool     // it was found in a directory
 	more       []string // the other files of its run
+	// sharedLabel is set if another history, which is checked separately, may be of the same run.
+	sharedLabel bool
 }
 
 // title names the history in a report.
@@ -29,41 +31,66 @@ func (f historyFile) title() string {
 	return fmt.Sprintf("%s and %d more", f.path, len(f.more))
 }
 
+// report begins the result of the history.
+func (f historyFile) report(run string) commonReport {
+	r := commonReport{Name: f.title(), Run: run, SharedLabel: f.sharedLabel}
+	if len(f.more) > 0 {
+		r.Files = append([]string{f.path}, f.more...)
+	}
+	return r
+}
+
 func isHistoryFile(name string) bool {
 	name = strings.TrimSuffix(name, ".zst")
 	return strings.HasPrefix(name, "history") && (strings.HasSuffix(name, ".ndjson") || strings.HasSuffix(name, ".edn"))
 }
 
 // rotation matches a path to which a rotation has added a number or a date, and captures what it was before.
-var rotation = regexp.MustCompile(`^(.*\.ndjson)(?:\.zst)?[.-]\d[\d_-]*(?:\.zst|\.gz)?$`)
+var rotation = regexp.MustCompile(`^(.*\.ndjson)(?:\.zst)?[.-]\d[\dTZ:._-]*(?:\.zst|\.gz)?$`)
 
-// isRotatedHistory reports whether a file is an earlier part of one that a search finds.
+// innerRotation is like rotation, for a number before the extension.
+var innerRotation = regexp.MustCompile(`^(.*)\.\d[\dTZ:._-]*\.ndjson(?:\.zst|\.gz)?$`)
+
+// pathBeforeRotation returns the absolute path under which a file was written.
+func pathBeforeRotation(path string) string {
+	if m := rotation.FindStringSubmatch(path); m != nil {
+		return absolute(m[1])
+	}
+	if m := innerRotation.FindStringSubmatch(path); m != nil {
+		if _, err := os.Stat(m[1] + ".ndjson"); err == nil { // without the current file, the numbers may be those of runs
+			return absolute(m[1] + ".ndjson")
+		}
+	}
+	return absolute(strings.TrimSuffix(path, ".zst"))
+}
+
+// isRotatedHistory reports whether a file is named as an earlier part of one that a search finds.
 func isRotatedHistory(path string) bool {
 	m := rotation.FindStringSubmatch(path)
-	if m == nil || !isHistoryFile(filepath.Base(m[1])) {
-		return false
-	}
-	_, isReadable := history.HeadingOf(path)
-	return isReadable
+	return m != nil && isHistoryFile(filepath.Base(m[1]))
+}
+
+func hasHeader(path string) bool {
+	_, ok := history.HeadingOf(path)
+	return ok
 }
 
 var (
-	pictureName = regexp.MustCompile(`\.(html|png|svg)$`)
-	dataName    = regexp.MustCompile(`\.(ndjson|jsonl?)\b`)
+	otherName = regexp.MustCompile(`^\.|\.(html|png|svg|md)$`) // hidden files, pictures and documents
+	dataName  = regexp.MustCompile(`\.(ndjson|jsonl?)\b`)
 )
 
 // looksLikeHistory judges a file by its name, or else by its first line.
 func looksLikeHistory(path string, d fs.DirEntry) bool {
 	name := strings.ToLower(d.Name())
 	if strings.Contains(name, "history") {
-		return !pictureName.MatchString(name)
+		return !otherName.MatchString(name)
 	}
 	isPipeOrDevice := d.Type()&^fs.ModeSymlink != 0
 	if isPipeOrDevice || !dataName.MatchString(name) || strings.HasPrefix(name, "node-") || strings.HasPrefix(name, history.LogFile) {
 		return false
 	}
-	_, hasHeader := history.HeadingOf(path)
-	return hasHeader
+	return hasHeader(path)
 }
 
 // historyFiles returns the histories in the named directories, and the named files regardless of their names. They
@@ -89,8 +116,10 @@ func historyFiles(args []string, notes io.Writer) ([]historyFile, error) {
 					name = filepath.Dir(path)
 				}
 				list = append(list, historyFile{name: name, path: path, searched: true})
-			case isRotatedHistory(path):
+			case isRotatedHistory(path) && hasHeader(path):
 				list = append(list, historyFile{name: path, path: path, searched: true})
+			case isRotatedHistory(path):
+				fmt.Fprintf(notes, "left out: %s has no header. Each part of a rotated history needs one\n", path)
 			case looksLikeHistory(path, d) && !isAmong(path, args):
 				fmt.Fprintf(notes, "left out: %s looks like a history, but a search does not take it. To check it, pass it as an argument\n", path)
 			}

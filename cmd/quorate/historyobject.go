@@ -32,7 +32,7 @@ func (c *historyCheck) object(file historyFile, n int) (string, linear.Verdict, 
 	if c.initial != "" {
 		h.Initial = c.initial
 	}
-	r := &objectReport{commonReport: commonReport{Name: file.title(), Run: h.Run, Object: h.Object}, Operations: len(h.Ops)}
+	r := &objectReport{commonReport: file.report(h.Run), Operations: len(h.Ops)}
 	clients := make(map[int32]bool)
 	for i := range h.Ops {
 		op := &h.Ops[i]
@@ -48,6 +48,7 @@ func (c *historyCheck) object(file historyFile, n int) (string, linear.Verdict, 
 	if err != nil && res.Violation == nil {
 		return "", 0, named(file.path, err)
 	}
+	r.Object, r.UnorderedClients = h.Object, files.UnorderedClients()
 	r.Verdict, r.Why, r.Searched = res.Verdict.String(), res.Reason, res.Searched
 	if res.Violation != nil {
 		r.Why = files.Explain(res.Violation)
@@ -58,7 +59,7 @@ func (c *historyCheck) object(file historyFile, n int) (string, linear.Verdict, 
 		if run, _ := file.traces(); run != nil {
 			r.NotMatched = "only the history of a log has offsets"
 		}
-		basis = "\n  " + restsOn(r.Known) + r.notMatchedText()
+		basis = "\n  " + restsOn(r.Known) + r.unorderedText() + r.notMatchedText()
 	}
 	text := fmt.Sprintf("%s: %s, %d operations of %d clients (%d reads), %d of unknown outcome, %d failed: %s", r.Name, r.Object,
 		r.Operations, r.Clients, r.Reads, r.Unknown, r.Failed, r.Verdict)

@@ -71,7 +71,7 @@ func (r *historyReport) matchTraces(file historyFile, h *history.History, log []
 
 // basis describes the evidence for the verdict on a linearizable history of a log.
 func (r *historyReport) basis() string {
-	text := r.Name + ": " + restsOn(r.Known)
+	text := r.Name + ": " + restsOn(r.Known) + r.unorderedText()
 	if m := r.Traces; m != nil {
 		text += fmt.Sprintf("; the traces confirm the offsets of %d of %d acknowledged appends", m.Confirmed, m.Acknowledged)
 	}

@@ -49,6 +49,9 @@ func (r *Run) Explain(v *linear.Violation) string {
 	} else if c.NeedsClientOrder {
 		text.WriteString("\na client's operations keep their order, even where their times touch")
 	}
+	if slices.ContainsFunc(ops, func(i int) bool { return r.sources[i].file != r.sources[ops[0]].file }) {
+		text.WriteString("\nif these files are of separate runs, give each run its own label or directory")
+	}
 	return text.String()
 }
 

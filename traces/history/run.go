@@ -154,6 +154,12 @@ func (r *Run) Clients() map[int32]Activity {
 	return all
 }
 
+// UnorderedClients returns the clients whose own order a check leaves out, although it might matter. Some of their answered
+// operations touch, but others overlap, so that they count as several threads.
+func (r *Run) UnorderedClients() []int32 {
+	return linear.UnorderedClients(len(r.sources), r.timing)
+}
+
 // timing returns what operations of all kinds have in common.
 func (r *Run) timing(i int) linear.ObjectOp {
 	if r.Log == nil {
