@@ -157,7 +157,7 @@ func (o *Output) result(e *gate.Case, v module.Variant, r *checker.Result) error
 		answer = struct {
 			namedResult
 			unknownFigures
-		}{namedResult: named}
+		}{named, unknownFiguresOf(r)}
 	}
 	return o.show(answer, r.Behaviours(titleOf(e.Name, v)), func(w io.Writer) error { return o.text(w, e, v, r) })
 }
@@ -260,14 +260,6 @@ func writeWhole(file string, text []byte) error {
 type namedResult struct {
 	runName
 	*checker.Result
-}
-
-// unknownFigures hides the fields of a result that a search by sets does not fill. It must be embedded at a smaller depth than
-// the result.
-type unknownFigures struct {
-	Generated *uint64 `json:"generated"`
-	Depth     *int    `json:"depth"`
-	Widest    *uint64 `json:"widest"`
 }
 
 // runName identifies a run in JSON.

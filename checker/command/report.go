@@ -35,7 +35,7 @@ func (r *runReport) MarshalJSON() ([]byte, error) {
 	return json.Marshal(struct {
 		*plain
 		unknownFigures
-	}{plain: (*plain)(r)})
+	}{(*plain)(r), unknownFiguresOf(r.Result)})
 }
 
 // record keeps a run for the report and the summary.

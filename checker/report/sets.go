@@ -1,7 +1,6 @@
 package report
 
 import (
-	"encoding/json"
 	"errors"
 	"math"
 	"slices"
@@ -21,32 +20,6 @@ func (b BoundCount) Reached() bool { return b.Occurs || b.States > 0 }
 // TookSteps reports whether the run has found any step.
 func (r *Result) TookSteps() bool {
 	return r.Generated > 0 || slices.ContainsFunc(r.Actions, ActionCount.Taken)
-}
-
-// MarshalJSON writes an unknown count as null.
-func (a ActionCount) MarshalJSON() ([]byte, error) {
-	type plain ActionCount
-	if !a.Uncounted {
-		return json.Marshal(plain(a))
-	}
-	return json.Marshal(struct {
-		plain
-		Fired  *uint64 `json:"fired"`
-		Occurs bool    `json:"occurs"`
-	}{plain: plain(a), Occurs: a.Occurs})
-}
-
-// MarshalJSON writes an unknown count as null.
-func (b BoundCount) MarshalJSON() ([]byte, error) {
-	type plain BoundCount
-	if !b.Uncounted {
-		return json.Marshal(plain(b))
-	}
-	return json.Marshal(struct {
-		plain
-		States *uint64 `json:"states"`
-		Occurs bool    `json:"occurs"`
-	}{plain: plain(b), Occurs: b.Occurs})
 }
 
 // StatesText formats a number of states. A search by sets may find more than 64 bits can count, and then stops counting.

@@ -91,6 +91,9 @@ func TestCommandsOfTheManual(t *testing.T) {
 				line += " -h"
 			}
 			code, _, stderr := quorate(words(line)...)
+			if strings.Contains(stderr, "which does not support a limit on the depth") { // a search by sets needs another way to end early
+				code, _, stderr = quorate(words(strings.Replace(line, "-max-depth 1", "-max-states 1", 1))...)
+			}
 			assert.NotEqual(t, exitUsage, code, "%s: %s\n%s", page, line, stderr)
 		}
 	}
