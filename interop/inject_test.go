@@ -44,7 +44,7 @@ var causesOf = map[string][]string{
 	"link":    {"unreachable"},
 	"setting": {"configuration", "address-moved", "node-id", "not-formatted", "voters-differ", "duplicate-broker-id", "authentication", "authorization", "internal-topic"},
 	"file": {"damaged-segment", "damaged-snapshot", "damaged-quorum-state", "damaged-file", "not-formatted", "node-id", "cluster-id", "directory-id",
-		"lost-records", "failed-directory", "stray-partition", "lost-partition"},
+		"lost-records", "other-history", "failed-directory", "stray-partition", "lost-partition"},
 }
 
 var (

@@ -123,7 +123,8 @@ func (r *Response) isOtherLeader(o *Response) bool {
 		}
 		return dir
 	}
-	return differ(r.voters[id], o.voters[id]) || differ(directory(r), directory(o)) || r.later.isBehind(progressOf(o)) || o.later.isBehind(progressOf(r))
+	hasOtherAddress := r.listenerNames[id] == o.listenerNames[id] && differ(r.voters[id], o.voters[id])
+	return hasOtherAddress || differ(directory(r), directory(o)) || r.later.isBehind(progressOf(o)) || o.later.isBehind(progressOf(r))
 }
 
 // differ reports whether two values are known, and not equal.

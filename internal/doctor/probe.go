@@ -64,6 +64,8 @@ type Response struct {
 	// cause is kraftd's own diagnosis, and voters holds the addresses of the voters.
 	cause  diagnosis.Cause
 	voters map[int32]string
+	// listenerNames are the names of those addresses. A node with several listeners may list another one on each.
+	listenerNames map[int32]string
 	// responders are the ids that the nodes at this address have shown to have.
 	responders []int32
 	// broker is nil for a controller listener.
@@ -93,10 +95,10 @@ func describeQuorum(s *session, r *Response) error {
 		r.Text = fmt.Sprintf("the node refused DescribeQuorum: %v", kerr.ErrorForCode(response.ErrorCode))
 		return nil
 	}
-	r.voters = map[int32]string{}
+	r.voters, r.listenerNames = map[int32]string{}, map[int32]string{}
 	for _, n := range response.Nodes {
 		for _, l := range n.Listeners[:min(1, len(n.Listeners))] {
-			r.voters[n.NodeID] = net.JoinHostPort(l.Host, strconv.Itoa(int(l.Port)))
+			r.voters[n.NodeID], r.listenerNames[n.NodeID] = net.JoinHostPort(l.Host, strconv.Itoa(int(l.Port))), l.Name
 		}
 	}
 	q := &response.Topics[0].Partitions[0]

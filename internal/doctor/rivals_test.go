@@ -49,6 +49,15 @@ func TestLeadersWithEqualVoters(t *testing.T) {
 	assert.True(t, response(11, 11).isOtherLeader(response(10, 10)))
 }
 
+func TestLeaderWithTwoListeners(t *testing.T) {
+	response := func(name, address string) *Response {
+		quorum := &kmsg.DescribeQuorumResponseTopicPartition{LeaderID: 1}
+		return &Response{quorum: quorum, voters: map[int32]string{1: address}, listenerNames: map[int32]string{1: name}}
+	}
+	assert.False(t, response("A", "c1:9093").isOtherLeader(response("B", "c1:9094")))
+	assert.True(t, response("A", "c1:9093").isOtherLeader(response("A", "c2:9093")))
+}
+
 func TestTwoLoggedLeadersWithOneID(t *testing.T) {
 	leads := func(from, to int) string {
 		s := scene{}
@@ -60,6 +69,7 @@ func TestTwoLoggedLeadersWithOneID(t *testing.T) {
 	for name, c := range map[string]struct{ first, second, want, property string }{
 		"both run":                    {leads(0, 100), leads(30, 100), "voters-differ [1]", "leader"},
 		"the first may have ended":    {leads(0, 20), leads(30, 100), "unknown", "leader"},
+		"one has restarted":           {leads(0, 100), leads(30, 40) + strings.ReplaceAll(leads(50, 100), "epoch=1", "epoch=3"), "voters-differ [1]", "leader"},
 		"one log twice":               {leads(0, 100), leads(0, 100), "healthy", ""},
 		"one log, in two time zones":  {leads(0, 100), strings.ReplaceAll(leads(0, 100), " 03:", " 04:"), "healthy", ""},
 		"a restart, in a later epoch": {leads(0, 20), strings.ReplaceAll(leads(30, 100), "epoch=1", "epoch=2"), "healthy", ""},

@@ -11,6 +11,7 @@ import (
 
 // leadership is an election that one process has won, by its own log.
 type leadership struct {
+	writer      *writer
 	node, epoch int32
 	// won is the line of the election, and last the latest of the process before its next role or its end.
 	won, last logline.Entry
@@ -33,7 +34,7 @@ func (t *Builder) changeRole(l *logline.Entry, now view) {
 		delete(w.leads, l.Node)
 	}
 	if now.role == "Leader" && !l.Undated && hasDate(l.When) && len(t.leaderships) < MaxFacts {
-		w.leads[l.Node] = &leadership{node: l.Node, epoch: now.epoch, won: l.Place(), last: l.Place()}
+		w.leads[l.Node] = &leadership{writer: w, node: l.Node, epoch: now.epoch, won: l.Place(), last: l.Place()}
 		t.leaderships = append(t.leaderships, w.leads[l.Node])
 	}
 }
@@ -49,14 +50,29 @@ func (t *Builder) extendLeadership(w *writer, l *logline.Entry, endsProcess bool
 	}
 }
 
-// rivals returns two processes of one node that lead the same epoch at the end of their logs, or nil.
+// rivals returns two processes of one node that lead at the end of their logs, and have won the same epoch, or nil.
 func (t *Builder) rivals() (found *Rivals) {
 	current := slices.DeleteFunc(slices.Clone(t.leaderships), func(l *leadership) bool { return l.hasEnded })
+	type election struct {
+		writer      *writer
+		node, epoch int32
+	}
+	wins := map[election]*leadership{}
+	for _, l := range t.leaderships {
+		wins[election{l.writer, l.node, l.epoch}] = l
+	}
 	for _, first := range current {
-		for _, second := range current {
-			isRival := first.node == second.node && first.epoch == second.epoch && first.won.When < second.won.When
-			if !isRival || mayBeOneLine(first.won.When, second.won.When) || found != nil && found.Overlap {
+		for _, other := range current {
+			if first.node != other.node || found != nil && found.Overlap {
 				continue
+			}
+			// The other process may have gone on to a later epoch, as a sole voter does when it restarts.
+			first, second := first, wins[election{other.writer, first.node, first.epoch}]
+			if second == nil || mayBeOneLine(first.won.When, second.won.When) {
+				continue
+			}
+			if second.won.When < first.won.When {
+				first, second = second, first
 			}
 			won := diagnosis.Nodes(first.node) + " becomes the leader of epoch " + strconv.Itoa(int(first.epoch))
 			found = &Rivals{Node: first.node, Overlap: first.last.When > second.won.When, Evidence: []diagnosis.Evidence{
