@@ -44,34 +44,102 @@ func TestFilesOfOneRun(t *testing.T) {
 		code  int
 		says  string
 	}{
-		"a lost write":   {files{"history-1.ndjson": put, "history-2.ndjson": misses(2)}, exitViolated, "history-2.ndjson:2  client 2"},
-		"no false alarm": {files{"history-1.ndjson": put, "history-2.ndjson": finds}, exitHolds, "checked together: history-1.ndjson, history-2.ndjson"},
-		"a log": {files{"history-1.ndjson": appends, "history-2.ndjson": logHeader + answered("read", 2, 5, 6, `"value":"","offset":0`)},
-			exitViolated, "a stale read"},
-		"a value in two logs": {files{"history-1.ndjson": appends, "history-2.ndjson": strings.Replace(appends, `"client":1`, `"client":2`, 1)},
-			exitUsage, "history-1.ndjson:2 and history-2.ndjson:2 append the same value"},
-		"rotated":                      {files{"history.ndjson.1": put, "history.ndjson": misses(1)}, exitViolated, "history.ndjson.1:2"},
-		"rotated by date":              {files{"history.ndjson-20260102": put, "history.ndjson": misses(1)}, exitViolated, "a lost write"},
-		"a rotated copy":               {files{"history.ndjson.1": put, "history.ndjson": put}, exitHolds, "history.ndjson.1: key-value"},
-		"a copy of a part":             {files{"history-1.ndjson": put, "history-1-copy.ndjson": put, "history-2.ndjson": misses(2)}, exitViolated, "a lost write"},
-		"rotated by the hour":          {files{"history.ndjson.2026-01-02T10": put, "history.ndjson": misses(1)}, exitViolated, "if these files are of separate runs"},
-		"rotated before the extension": {files{"history.1.ndjson": put, "history.ndjson": misses(1)}, exitViolated, "a lost write"},
-		"numbered runs":                {files{"history.1.ndjson": put, "history.2.ndjson": misses(1)}, exitHolds, "count as 2 runs"},
-		"a later run":                  {files{"history-1.ndjson": put, "history-2.ndjson": misses(2), "history-3.ndjson": missesLater(2)}, exitViolated, "count as 2 runs"},
-		"two runs of two clients": {files{"history-1.ndjson": put, "history-2.ndjson": finds, "history-3.ndjson": missesLater(1), "history-4.ndjson": missesLater(2)},
-			exitHolds, "checked together: history-3.ndjson, history-4.ndjson"},
-		"a restarted client": {files{"history-1.ndjson": put + answered("get", 1, 30, 31, `"key":"x"`), "history-2.ndjson": finds, "history-3.ndjson": missesLater(2)},
-			exitViolated, "history-3.ndjson:2  client 2"},
-		"one client twice at once": {files{"history-1.ndjson": finds + put[len(storeHeader):], "history-2.ndjson": misses(2)}, exitHolds, "count as 2 runs"},
-		"clients in common":        {files{"history.ndjson": put, "history-1.ndjson": misses(1)}, exitHolds, "have clients in common"},
-		"another label":            {files{"history-1.ndjson": put, "history-2.ndjson": strings.Replace(misses(2), `"r"`, `"s"`, 1)}, exitHolds, "history-2.ndjson: key-value"},
-		"another directory":        {files{"a/history.ndjson": put, "b/history.ndjson": misses(2)}, exitHolds, "checked separately: a/history.ndjson, b/history.ndjson"},
-		"another clock":            {files{"history-1.ndjson": put, "history-2.ndjson": strings.Replace(misses(2), `"ms"`, `"us"`, 1)}, exitHolds, "checked separately"},
-		"a malformed part":         {files{"history-1.ndjson": put, "history-2.ndjson": finds + "{"}, exitUsage, "history-2.ndjson:3"},
-		"Jepsen's text":            {files{"history.ndjson": put, "a/history.txt": ""}, exitHolds, "left out: a/history.txt"},
-		"another packing":          {files{"history.ndjson": put, "history.edn.gz": ""}, exitHolds, "left out: history.edn.gz"},
-		"an unreadable part":       {files{"history.ndjson": put, "history.ndjson.1": "x"}, exitHolds, "left out: history.ndjson.1 has no header"},
-		"another name":             {files{"history.ndjson": put, "client2.jsonl": misses(2)}, exitHolds, "left out: client2.jsonl"},
+		"a lost write": {
+			files{"history-1.ndjson": put, "history-2.ndjson": misses(2)},
+			exitViolated, "history-2.ndjson:2  client 2",
+		},
+		"no false alarm": {
+			files{"history-1.ndjson": put, "history-2.ndjson": finds},
+			exitHolds, "checked together: history-1.ndjson, history-2.ndjson",
+		},
+		"a log": {
+			files{"history-1.ndjson": appends, "history-2.ndjson": logHeader + answered("read", 2, 5, 6, `"value":"","offset":0`)},
+			exitViolated, "a stale read",
+		},
+		"a value in two logs": {
+			files{"history-1.ndjson": appends, "history-2.ndjson": strings.Replace(appends, `"client":1`, `"client":2`, 1)},
+			exitUsage, "history-1.ndjson:2 and history-2.ndjson:2 append the same value",
+		},
+		"rotated": {
+			files{"history.ndjson.1": put, "history.ndjson": misses(1)},
+			exitViolated, "history.ndjson.1:2",
+		},
+		"rotated by date": {
+			files{"history.ndjson-20260102": put, "history.ndjson": misses(1)},
+			exitViolated, "a lost write",
+		},
+		"a rotated copy": {
+			files{"history.ndjson.1": put, "history.ndjson": put},
+			exitHolds, "history.ndjson.1: key-value",
+		},
+		"a copy of a part": {
+			files{"history-1.ndjson": put, "history-1-copy.ndjson": put, "history-2.ndjson": misses(2)},
+			exitViolated, "a lost write",
+		},
+		"rotated by the hour": {
+			files{"history.ndjson.2026-01-02T10": put, "history.ndjson": misses(1)},
+			exitViolated, "if these files are of separate runs",
+		},
+		"rotated before the extension": {
+			files{"history.1.ndjson": put, "history.ndjson": misses(1)},
+			exitViolated, "a lost write",
+		},
+		"numbered runs": {
+			files{"history.1.ndjson": put, "history.2.ndjson": misses(1)},
+			exitHolds, "count as 2 runs",
+		},
+		"a later run": {
+			files{"history-1.ndjson": put, "history-2.ndjson": misses(2), "history-3.ndjson": missesLater(2)},
+			exitViolated, "count as 2 runs",
+		},
+		"two runs of two clients": {
+			files{"history-1.ndjson": put, "history-2.ndjson": finds, "history-3.ndjson": missesLater(1), "history-4.ndjson": missesLater(2)},
+			exitHolds, "checked together: history-3.ndjson, history-4.ndjson",
+		},
+		"a restarted client": {
+			files{"history-1.ndjson": put + answered("get", 1, 30, 31, `"key":"x"`), "history-2.ndjson": finds, "history-3.ndjson": missesLater(2)},
+			exitViolated, "history-3.ndjson:2  client 2",
+		},
+		"one client twice at once": {
+			files{"history-1.ndjson": finds + put[len(storeHeader):], "history-2.ndjson": misses(2)},
+			exitHolds, "count as 2 runs",
+		},
+		"clients in common": {
+			files{"history.ndjson": put, "history-1.ndjson": misses(1)},
+			exitHolds, "have clients in common",
+		},
+		"another label": {
+			files{"history-1.ndjson": put, "history-2.ndjson": strings.Replace(misses(2), `"r"`, `"s"`, 1)},
+			exitHolds, "history-2.ndjson: key-value",
+		},
+		"another directory": {
+			files{"a/history.ndjson": put, "b/history.ndjson": misses(2)},
+			exitHolds, "checked separately: a/history.ndjson, b/history.ndjson",
+		},
+		"another clock": {
+			files{"history-1.ndjson": put, "history-2.ndjson": strings.Replace(misses(2), `"ms"`, `"us"`, 1)},
+			exitHolds, "checked separately",
+		},
+		"a malformed part": {
+			files{"history-1.ndjson": put, "history-2.ndjson": finds + "{"},
+			exitUsage, "history-2.ndjson:3",
+		},
+		"Jepsen's text": {
+			files{"history.ndjson": put, "a/history.txt": ""},
+			exitHolds, "left out: a/history.txt",
+		},
+		"another packing": {
+			files{"history.ndjson": put, "history.edn.gz": ""},
+			exitHolds, "left out: history.edn.gz",
+		},
+		"an unreadable part": {
+			files{"history.ndjson": put, "history.ndjson.1": "x"},
+			exitHolds, "left out: history.ndjson.1 has no header",
+		},
+		"another name": {
+			files{"history.ndjson": put, "client2.jsonl": misses(2)},
+			exitHolds, "left out: client2.jsonl",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			code, output := checkFiles(t, c.files, ".")

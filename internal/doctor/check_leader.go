@@ -86,8 +86,10 @@ func (c *checker) oneLeader() {
 // sharesLeadersID reports two nodes with one id that each lead a quorum, and returns whether that decides the property.
 func (c *checker) sharesLeadersID(leaders []*Response) bool {
 	report := func(id int32, all ...evidence) {
-		f := c.failsBecause(diagnosis.VotersDiffer, one(id), fmt.Sprintf("two running nodes have the id %d, and lead separate quorums", id), all...)
-		f.Advice = "Give each node its own node.id, and all of them the same voters. Keep the node with your data (docs/doctor.md, \"More than one leader\")."
+		summary := fmt.Sprintf("two running nodes have the id %d, and lead separate quorums", id)
+		f := c.failsBecause(diagnosis.VotersDiffer, one(id), summary, all...)
+		f.Advice = "Give each node its own node.id, and all of them the same voters. " +
+			"Keep the node with your data (docs/doctor.md, \"More than one leader\")."
 		f.Command = "grep -E 'node.id|controller.quorum' CONFIG"
 	}
 	for i, l := range leaders {
@@ -124,7 +126,9 @@ func (r *Response) isOtherLeader(o *Response) bool {
 		return dir
 	}
 	hasOtherAddress := r.listenerNames[id] == o.listenerNames[id] && differ(r.voters[id], o.voters[id])
-	return hasOtherAddress || differ(directory(r), directory(o)) || r.later.isBehind(progressOf(o)) || o.later.isBehind(progressOf(r))
+	hasOtherDirectory := differ(directory(r), directory(o))
+	hasGoneBack := r.later.isBehind(progressOf(o)) || o.later.isBehind(progressOf(r))
+	return hasOtherAddress || hasOtherDirectory || hasGoneBack
 }
 
 // differ reports whether two values are known, and not equal.
