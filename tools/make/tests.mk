@@ -1,6 +1,6 @@
 # How Go tests are run, and those beyond `make test`. CONTRIBUTING.md explains the levels.
 
-.PHONY: test-merge test-release repeat wrappers race covered five crash walk fuzz edits nearby
+.PHONY: test-merge test-release repeat wrappers race covered reach five crash walk fuzz edits nearby
 
 # Many tests wait for processes and disks, so two packages per CPU are tested at once, if each has a GiB.
 JOBS ?= $(call least,2 * $(CPUS),($(MEMORY) + 1023) / 1024)
@@ -42,6 +42,10 @@ race: ## Test the concurrent packages of every module with the race detector (PA
 
 covered: ## Check that prove -refine runs every branch of spec/kraft, or that a reason is listed
 	TESTLEVEL=merge go test -count=1 -v -run TestCoverage ./internal/proof/kraftproof
+
+# The steps are those of check-impl. Those that STEPS does not match keep their last result.
+reach: ## Measure what the judged runs of make check reach, and list what is missing (STEPS=pattern repeats only some)
+	go run ./bench/reach -steps $(call quoted,$(STEPS))
 
 five: ## Validate one real run covering election, commit, bootstrap, snapshot and cluster-id discovery
 	go test -count=1 -v -run TestFiveConcerns ./cmd/kraftd/scenarios

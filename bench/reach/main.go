@@ -1,0 +1,101 @@
+// Reach measures which statements of the replica and its programs the judged runs of make check reach.
+//
+// It asks make for the steps of check-impl, and repeats those that run the shipped code in a build with counters. Unit tests
+// and benchmarks do not count: they reach code, but neither the specification nor a simulation judges what it does there.
+// It prints the share of each package, lists the other blocks in missing.txt, and fails if a share has fallen.
+//
+// The result is a list of work, and no proof: a process that is killed also passes through its error paths.
+//
+// Run it in the root of the repository:
+//
+//	go run ./bench/reach                  # all steps
+//	go run ./bench/reach -steps damaged   # those with this in their title; the others keep their last result
+//	go run ./bench/reach -steps '^$'      # none
+package main
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+)
+
+// figure is a share of the statements that must not fall.
+type figure struct {
+	name     string
+	includes func(block) bool
+	recorded float64 // in percent
+}
+
+// figures are those of docs/evidence.md.
+var figures = []figure{
+	{"the core without assert.go", func(b block) bool { return b.row() == "core" && b.file != "impl/core/assert.go" }, 94.3},
+	{"all", func(block) bool { return true }, 84.9},
+}
+
+// tolerance is the number of points by which a figure may be lower than recorded. Runs of whole programs vary.
+const tolerance = 1.0
+
+func main() {
+	out := flag.String("out", "out/reach", "the `directory` for the results")
+	selected := flag.String("steps", "", "run only the steps whose titles match this `pattern`, and reuse the results of the others")
+	flag.Parse()
+	if err := measure(*out, *selected); err != nil {
+		fmt.Fprintln(os.Stderr, "reach:", err)
+		os.Exit(1)
+	}
+}
+
+func measure(out, pattern string) error {
+	selected, err := regexp.Compile(pattern)
+	if err != nil {
+		return fmt.Errorf("-steps: %w", err)
+	}
+	steps, err := stepsOfCheck(".")
+	if err != nil {
+		return err
+	}
+	w, err := newWorkspace(out)
+	if err != nil {
+		return err
+	}
+	var results []*result
+	for _, s := range steps {
+		if selected.MatchString(s.title) {
+			fmt.Println("running", s.title)
+			if err := w.run(s); err != nil {
+				return err
+			}
+		}
+		r, err := w.load(s)
+		if err != nil {
+			return err
+		}
+		results = append(results, r)
+	}
+
+	c := newCoverage(w.blocks, results)
+	c.print(os.Stdout)
+	missing := filepath.Join(out, "missing.txt")
+	if err := os.WriteFile(missing, c.missing(), 0o666); err != nil {
+		return err
+	}
+	fmt.Printf("%s lists the blocks that no step reaches.\n", missing)
+	return check(c, figures)
+}
+
+// check prints the figures, and returns an error for each that has fallen.
+func check(c *coverage, figures []figure) error {
+	var fallen []error
+	for _, f := range figures {
+		share := c.count(f.includes).percent()
+		fmt.Printf("statements reached, %s: %.1f %% (recorded: %.1f %%)\n", f.name, share, f.recorded)
+		if share < f.recorded-tolerance {
+			fallen = append(fallen, fmt.Errorf("%s: the share has fallen from %.1f %% to %.1f %%: let a judged run reach the new code",
+				f.name, f.recorded, share))
+		}
+	}
+	return errors.Join(fallen...)
+}

@@ -1,0 +1,155 @@
+package main
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+)
+
+// workspace is the directory with the simulator that has counters, and with the last result of each step.
+type workspace struct {
+	dir     string // absolute
+	blocks  []block
+	sources map[string]string // the hash of each file that has blocks
+}
+
+// receipt describes a step that has passed. It is stored beside the profile.
+type receipt struct {
+	CPU     time.Duration
+	Sources map[string]string
+}
+
+// result is what a step has reached.
+type result struct {
+	step
+	cpu     time.Duration
+	reached profile
+	// edited has the files that have changed since the step ran. Their blocks have moved, so they count as not reached.
+	edited []string
+}
+
+// coverFlag returns the flag that gives the packages counters. A program writes them only if its main package has some too.
+func coverFlag() string {
+	flag := "-coverpkg=./cmd/tracegen"
+	for _, p := range packages {
+		flag += ",./impl/" + p
+	}
+	return flag
+}
+
+// newWorkspace builds the simulator, and learns all blocks from it.
+func newWorkspace(dir string) (*workspace, error) {
+	dir, err := filepath.Abs(dir)
+	if err != nil {
+		return nil, err
+	}
+	w := &workspace{dir: dir, sources: map[string]string{}}
+	if err := goCommand("build", coverFlag(), "-o", filepath.Join(dir, "tracegen"), "./cmd/tracegen"); err != nil {
+		return nil, err
+	}
+	idle := step{title: "the list of blocks", command: simulator + "help"}
+	if err := w.run(idle); err != nil {
+		return nil, err
+	}
+	all, err := readProfile(w.path(idle, "profile"))
+	if err != nil {
+		return nil, err
+	}
+	w.blocks = slices.Collect(maps.Keys(all))
+	for _, b := range w.blocks {
+		if w.sources[b.file] != "" {
+			continue
+		}
+		text, err := os.ReadFile(b.file)
+		if err != nil {
+			return nil, err
+		}
+		w.sources[b.file] = hash(text)
+	}
+	return w, nil
+}
+
+func hash(text []byte) string { return fmt.Sprintf("%.6x", sha256.Sum256(text)) }
+
+// path returns a file in the directory of a step. A step whose command changes gets another directory.
+func (w *workspace) path(s step, name string) string {
+	return filepath.Join(w.dir, "steps", hash([]byte(s.command)), name)
+}
+
+// run runs a step with counters. Only a step that passes gets a receipt.
+func (w *workspace) run(s step) error {
+	if err := os.RemoveAll(w.path(s, "")); err != nil {
+		return err
+	}
+	counters := w.path(s, "counters")
+	if err := os.MkdirAll(counters, 0o777); err != nil {
+		return err
+	}
+	// The paths are passed as variables, since they may contain spaces.
+	counted := strings.NewReplacer(
+		simulator, `GOCOVERDIR="$STEP/counters" "$REACH/tracegen" `,
+		goTest, goTest+coverFlag()+` -coverprofile="$STEP/profile" `,
+		"-programs ", "-exact=false -programs ", // do not spend minutes on repeating a failure
+		"out/check", `"$STEP/runs"`,
+	)
+	shell := exec.Command("sh", "-c", counted.Replace(s.command))
+	shell.Env = append(os.Environ(), "REACH="+w.dir, "STEP="+w.path(s, ""))
+	if output, err := shell.CombinedOutput(); err != nil {
+		return fmt.Errorf("step %q: %w\n%s", s.title, err, output)
+	}
+	if s.runs(simulator) {
+		if err := goCommand("tool", "covdata", "textfmt", "-i", counters, "-o", w.path(s, "profile")); err != nil {
+			return err
+		}
+	}
+	if err := os.RemoveAll(w.path(s, "runs")); err != nil {
+		return err
+	}
+	text, err := json.Marshal(receipt{shell.ProcessState.UserTime() + shell.ProcessState.SystemTime(), w.sources})
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(w.path(s, "receipt"), text, 0o666)
+}
+
+// load returns the last result of a step.
+func (w *workspace) load(s step) (*result, error) {
+	text, err := os.ReadFile(w.path(s, "receipt"))
+	if errors.Is(err, os.ErrNotExist) {
+		return nil, fmt.Errorf("step %q has no result to reuse: select it too", s.title)
+	}
+	if err != nil {
+		return nil, err
+	}
+	var stored receipt
+	if err := json.Unmarshal(text, &stored); err != nil {
+		return nil, fmt.Errorf("%s: %w", w.path(s, "receipt"), err)
+	}
+	reached, err := readProfile(w.path(s, "profile"))
+	if err != nil {
+		return nil, err
+	}
+	r := &result{step: s, cpu: stored.CPU, reached: reached}
+	for _, file := range slices.Sorted(maps.Keys(w.sources)) {
+		if stored.Sources[file] != w.sources[file] {
+			r.edited = append(r.edited, file)
+		}
+	}
+	maps.DeleteFunc(r.reached, func(b block, _ bool) bool { return slices.Contains(r.edited, b.file) })
+	return r, nil
+}
+
+func goCommand(args ...string) error {
+	if output, err := exec.Command("go", args...).CombinedOutput(); err != nil {
+		return fmt.Errorf("go %s: %w\n%s", args[0], err, output)
+	}
+	return nil
+}
