@@ -195,10 +195,14 @@ func (r *Replica) learnHighWatermark(hw Offset) {
 }
 
 // rediscovered makes an observer retry an unreachable leader after a peer confirms that the leader still leads.
+// A removed voter that may still stand keeps its timer: voters name a lost leader until they have elected another, and may
+// need this replica's log for that.
 func (r *Replica) rediscovered(m *Message) {
 	if r.self >= 0 || r.role != Follower || m.Leader != r.leader || m.Epoch != r.epoch {
 		return
 	}
-	r.follow.deadline = r.now + r.cfg.FetchTimeout
+	if !r.mayStand() {
+		r.follow.deadline = r.now + r.cfg.FetchTimeout
+	}
 	r.peer(r.leader).failed = false
 }

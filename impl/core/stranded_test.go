@@ -83,3 +83,28 @@ func TestObserverAheadFindsTheLeader(t *testing.T) {
 	g.answer(g.request(2, Fetch), Message{Error: UnknownLeaderEpoch, Epoch: 4, Leader: 3})
 	require.NotNil(t, g.request(3, Fetch))
 }
+
+// A replica whose removal is not committed may have the longest log, so the others may need it to stand. They keep naming the
+// lost leader, which must not hold it back.
+func TestRemovedVoterStandsAlthoughPeersNameTheLeader(t *testing.T) {
+	const lost = 2
+	all := []Voter{testVoter(1, 1), testVoter(lost, 1), testVoter(3, 1), testVoter(4, 1)}
+	disk := file(1, lost, NoReplica)
+	disk.LogEnd, disk.Epochs = 4, []EpochStart{{Epoch: 1}}
+	disk.VoterSets = []VoterSet{{Offset: 2, Voters: all}, {Offset: 3, Voters: all[1:]}}
+	g := newRig(t, disk, func(c *Config) { c.Voters, c.Directory = nil, all[0].Key.Directory })
+
+	latest := g.now + 2*g.r.cfg.FetchTimeout
+	for g.state().Role == Follower {
+		require.Less(t, g.now, latest, "it does not stand")
+		switch fetch := g.has(OpSendRequest); {
+		case fetch == nil:
+			g.tick(g.out.Wake)
+		case fetch.Peer == lost:
+			g.step(Input{Kind: InputRequestFailed, Peer: lost, Correlation: fetch.Correlation, Refused: true})
+		default:
+			g.answer(fetch, Message{Error: NotLeaderOrFollower, Epoch: 1, Leader: lost})
+		}
+	}
+	require.Equal(t, Prospective, g.state().Role)
+}
