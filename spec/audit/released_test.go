@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/spec/composed"
 	"github.com/quorate/quorate/spec/kraft"
+	"github.com/quorate/quorate/spec/timers"
 )
 
 // The archive has checkpoints that release f2d244ae wrote after a few levels. They include overlapping reads, a snapshot
@@ -53,7 +54,9 @@ func TestReleasedCheckpoints(t *testing.T) {
 }
 
 // uncorrectedPins has the numbers of states in release b2690de0, of models whose rules have been corrected since.
-var uncorrectedPins = map[string]uint64{"cluster-id-start": 3138, "cluster-id-booting-both": 44130, "pair-snapshot-cluster-id": 14936}
+var uncorrectedPins = map[string]uint64{
+	"cluster-id-start": 3138, "cluster-id-booting-both": 44130, "pair-snapshot-cluster-id": 14936, "timers-failover": 14009,
+}
 
 func TestCheckpointKeepsItsRules(t *testing.T) {
 	root := unpack(t, "testdata/checkpoints-b2690de0.zip")
@@ -93,7 +96,7 @@ func unpack(t *testing.T, name string) (dir string) {
 }
 
 // The archive has checkpoints that 0.9 wrote after eight levels. The first four models then merged their flushes in spite of
-// a crash. The fifth has not changed, but its specification has a new property and more history. The last forgot refusals.
+// a crash. The fifth had other timers, and its specification has a new property and more history. The last forgot refusals.
 func TestCheckpointKeepsItsFlushes(t *testing.T) {
 	root := unpack(t, "testdata/checkpoints-c06fe51c.zip")
 	for _, c := range []struct {
@@ -106,8 +109,8 @@ func TestCheckpointKeepsItsFlushes(t *testing.T) {
 		{"five-concerns-crash-record", "", 22, 34_756, kraft.UnmergedFlushes},
 		{"five-concerns", "crashes=1", 22, 42_864, kraft.UnmergedFlushes},
 		{"users-repeat", "", 0, 13_832, kraft.UnmergedFlushes},
-		{"timers-prevote", "", 0, 52_212, kraft.UnmergedFlushes},
-		{"timers-failover", "", 0, 14_009, ""},
+		{"timers-prevote", "", 0, 52_212, kraft.UnmergedFlushes + "; " + timers.Correction},
+		{"timers-failover", "", 0, 14_009, timers.Correction},
 		{"creation-reformatted", "", 0, 9_147, "a founder's refusal is now final"},
 	} {
 		t.Run(c.model, func(t *testing.T) {

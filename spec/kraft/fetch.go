@@ -77,17 +77,18 @@ func (c *Ctx) HandleFetchRequest(r *Replica, m *Msg, a Args, out *Outbox) bool {
 	return true
 }
 
-// countFetch counts a fetch towards check-quorum and, if it is valid, as an acknowledgement of all earlier records.
+// countFetch counts a valid fetch towards check-quorum, and as an acknowledgement of all earlier records. Any other fetch counts
+// for neither. LeaderState.updateReplicaState.
 //
 // Rules:
 //
 //	CountsAsProgress(_, _, valid) = valid
 //	KnowsDirectory(c, r, m) = m.NewDirectory == c.knowsNewDirectory(r, m.Src) || c.awaitsUpgrade(r)
 func (c *Ctx) countFetch(r *Replica, m *Msg, valid bool) {
-	c.fetchedBy(r, m)
 	if !c.Require(FetchIsValid, c.Rules.CountsAsProgress(r, m, valid) && c.Rules.KnowsDirectory(c, r, m)) {
 		return
 	}
+	c.fetchedBy(r, m)
 	ofVoter := c.Require(OfVoter, c.VoterSet(r).Has(m.Src))
 	if ofVoter || c.Dynamic { // an observer that becomes a voter counts at once
 		r.End[m.Src.Index()] = m.Offset

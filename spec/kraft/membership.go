@@ -86,12 +86,13 @@ func (c *Ctx) mayChange(r *Replica) bool {
 		c.Require(NoUncommittedChange, c.Rules.ChangeCommitted(r))
 }
 
-// appendVoters makes a leader write a voter set.
+// appendVoters makes a leader write a voter set. The new voters get the full time for check-quorum (docs/divergence.md).
 func (c *Ctx) appendVoters(r *Replica, voters Set) {
 	run := ownRun(r, KRaftVoters, 1)
 	run.Voters = voters
 	r.Log.Append(run)
 	c.takeVoters(r, Appended)
+	c.resetTimer()
 }
 
 // Happened is an event at a replica that may change its effective voter set.

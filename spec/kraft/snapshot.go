@@ -210,6 +210,7 @@ func (c *Ctx) InstallSnapshot(r *Replica, _ Args, _ *Outbox) bool {
 		!c.Require(LogFlushed, c.Rules.MayAcknowledge(r)) {
 		return false
 	}
+	c.endVerification(r)
 	s := f.Snapshot
 	if f.Mixed {
 		s.Lacks = int16(s.End)
@@ -236,6 +237,7 @@ func (c *Ctx) AbandonSnapshot(r *Replica, _ Args, _ *Outbox) bool {
 	if !c.Require(IsReceiving, r.Fetching.Snapshot.End > 0) {
 		return false
 	}
+	c.endVerification(r)
 	r.Fetching = Fetching{}
 	return true
 }

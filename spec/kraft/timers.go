@@ -3,7 +3,7 @@ package kraft
 // Timers. A replica has one timer, whose meaning depends on its role: the fetch timer of a follower, the
 // check-quorum timer of a leader, and the election timer otherwise. It is not part of the state.
 // Actions report their effect on it in [Ctx.Timer], and models without time ignore that. Packages
-// live and timers use it.
+// live and timers use it, and traces/modelbased compares it with the implementation's timers.
 
 // TimerEffect is the effect of an action on its replica's timer.
 type TimerEffect uint8
@@ -32,9 +32,36 @@ func (c *Ctx) heard(r *Replica, m *Msg) {
 	}
 }
 
-// fetchedBy counts a voter's request towards check-quorum. LeaderState.updateCheckQuorumForFollowingVoter.
+// heardOfLeader resets the timer of a follower that never stands, when a peer refuses its request but names the same leader. That
+// timer only makes it ask others, so it now tries its leader again (KAFKA-19354). A replica that may stand keeps its timer,
+// since voters name a lost leader until they have elected another.
+//
+// Rules:
+//
+//	Electable = electable, in membership.go
+func (c *Ctx) heardOfLeader(r *Replica, m *Msg) {
+	namesLeader := m.Epoch == r.Election.Epoch && m.Leader == r.Election.Leader
+	if r.Role == Follower && namesLeader && !c.Rules.Electable(c, r) {
+		c.resetTimer()
+	}
+}
+
+// endVerification resets the timer of a follower that has verified a whole snapshot. It has not waited for its leader meanwhile.
+// KafkaRaftClient.handleFetchSnapshotResponse also resets the timer after the installation.
+func (c *Ctx) endVerification(r *Replica) {
+	if r.Role == Follower && r.Fetching.complete() {
+		c.resetTimer()
+	}
+}
+
+// fetchedBy counts a voter's request towards check-quorum, unless it comes from another directory than the voter's.
+// LeaderState.updateCheckQuorumForFollowingVoter.
+//
+// Rules:
+//
+//	KnowsDirectory(c, r, m) = m.NewDirectory == c.knowsNewDirectory(r, m.Src) || c.awaitsUpgrade(r)
 func (c *Ctx) fetchedBy(r *Replica, m *Msg) {
-	if c.VoterSet(r).Has(m.Src) {
+	if c.VoterSet(r).Has(m.Src) && c.Rules.KnowsDirectory(c, r, m) {
 		c.Timer = TimerFetched
 	}
 }

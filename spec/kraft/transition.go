@@ -25,10 +25,11 @@ func (c *Ctx) elect(r *Replica, e Election) {
 	r.Stored = c.Rules.Persist(r, old)
 }
 
-// becomeUnattached moves r to a newer epoch without a known leader. The timer keeps running; otherwise a candidate
-// that cannot win would keep all other voters from standing. See QuorumState.transitionToUnattached.
+// becomeUnattached moves r to a newer epoch without a known leader. A leader or follower starts an election timer. One
+// that runs already keeps running; otherwise a candidate that cannot win would keep all other voters from standing. See
+// QuorumState.transitionToUnattached.
 func (c *Ctx) becomeUnattached(r *Replica, e Epoch) {
-	if r.Role == Leader {
+	if r.Role == Leader || r.Role == Follower {
 		c.resetTimer()
 	}
 	leaveRole(r)
@@ -79,6 +80,7 @@ func (c *Ctx) learn(r *Replica, m *Msg) bool {
 		return false
 	}
 	if m.Epoch > r.Election.Epoch || m.Error == FencedLeaderEpoch || m.Error == NotLeaderOrFollower {
+		c.heardOfLeader(r, m)
 		if c.Rules.Heeds(c, r, m) {
 			c.transition(r, m.Epoch, m.Leader)
 		}

@@ -177,6 +177,6 @@ var listing = module.Listing[Model, Rules]{
 		}
 		return nil
 	},
-	Rename: func(m *Model, name string) { m.Name = name }, Superseded: superseded,
+	Rename: func(m *Model, name string) { m.Name = name }, Superseded: superseded, Uncorrect: (*Rules).uncorrect,
 	New: func(m *Model, r *Rules, _ module.Drop) module.Subject { return module.Interned(newSystem(m, r)) },
 }

@@ -56,7 +56,7 @@ var Bugs = []Bug{
 		{"kraft/election.go", "\tanswer.Granted = granted\n", "if BUG && granted && m.PreVote {\nc.resetTimer()\n}\n\tanswer.Granted = granted\n"},
 	}},
 	{"raft-rs-14", "timers", []edit{
-		{"kraft/transition.go", "\tif r.Role == Leader {\n\t\tc.resetTimer()", "\tif r.Role == Leader || BUG {\n\t\tc.resetTimer()"},
+		{"kraft/transition.go", "r.Role == Follower {\n\t\tc.resetTimer()", "r.Role == Follower || BUG {\n\t\tc.resetTimer()"},
 	}},
 	{"tikv-15035", "timers", []edit{
 		{"timers/node.go", "kraft.Args{})\n\ts.promise(n)\n", "kraft.Args{})\nif !BUG {\ns.promise(n)\n}\n"},
