@@ -46,6 +46,21 @@ func TestDefaults(t *testing.T) {
 	assert.False(t, c.IsSet("metadata.log.dir"))
 }
 
+func TestFurtherListenersOnAllAddressesAdvertiseTheMachine(t *testing.T) {
+	c, err := Parse("f", []byte(`
+node.id=1
+process.roles=controller
+log.dirs=/data
+controller.quorum.bootstrap.servers=n1:1
+controller.listener.names=A,B,C,D
+listener.security.protocol.map=A:PLAINTEXT,B:PLAINTEXT,C:PLAINTEXT,D:PLAINTEXT
+listeners=B://0.0.0.0:2,A://0.0.0.0:1,C://[::]:3,D://n1:4
+`))
+	require.NoError(t, err)
+	want := []Listener{{"B", Plaintext, ":2"}, {"A", Plaintext, "0.0.0.0:1"}, {"C", Plaintext, ":3"}, {"D", Plaintext, "n1:4"}}
+	assert.ElementsMatch(t, want, c.Advertised)
+}
+
 // Kafka has no limit by default, so ours must admit a large cluster. A broker needs up to five connections.
 func TestDefaultLimitOfConnections(t *testing.T) {
 	c, err := Parse("f", []byte(minimal))

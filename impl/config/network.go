@@ -164,9 +164,21 @@ func (r *reader) advertised(c *Config, protocols map[string]Protocol) {
 	}
 	for _, l := range c.Listeners {
 		if named(c.Advertised, l.Name).Name == "" {
-			c.Advertised = append(c.Advertised, l)
+			c.Advertised = append(c.Advertised, c.advertisedByDefault(l))
 		}
 	}
+}
+
+// advertisedByDefault returns what is advertised for a listener that advertised.listeners omits. Kafka advertises the machine's
+// name for a controller's listener on all addresses (KafkaConfig.effectiveAdvertisedControllerListeners). The quorum's own listener
+// is the exception here, because that guess would replace the address at which the voters already reach the node.
+func (c *Config) advertisedByDefault(l Listener) Listener {
+	host, port, _ := net.SplitHostPort(l.Addr) // it was parsed before
+	isFurtherListener := slices.Index(c.ControllerListeners, l.Name) > 0
+	if isFurtherListener && !Reachable(host) {
+		l.Addr = ":" + port // an empty host means the machine's name
+	}
+	return l
 }
 
 func (r *reader) voters(c *Config) {

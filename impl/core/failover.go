@@ -48,7 +48,7 @@ package core
 //
 // A needless election costs more on slow disks:
 //
-//  23. For its turn, a voter replaces the 10 ms by four of its own flushes if those take longer, up to 100 ms (turn).
+//  23. For its turn, a voter replaces the 10 ms by four of its own flushes if the last two took longer, up to 100 ms (turn).
 //     In rule 16, a voter whose own pre-vote the rival has rejected keeps the 10 ms.
 //
 // For example, with default timeouts, leader 3 is killed when only voter 2 has its last record:
@@ -112,18 +112,20 @@ func (r *Replica) rank() Ticks {
 
 // turn returns a delay that lets a nearby voter hear of those with a lower rank before it stands. It grows on a slow disk,
 // where a needless election costs more than the wait for a leader that has only refused connections for a moment.
-func (r *Replica) turn() Ticks { return r.turnWithStep(min(r.timeToStoreVote(), r.patience())) }
+// One slow flush does not count, since an idle quorum may not flush again before its next failover.
+func (r *Replica) turn() Ticks {
+	return r.turnWithStep(min(flushesPerVote*r.flushTime.sustained(), r.patience()))
+}
 
 // turnWithStep returns the replica's turn if turns are a step apart, or 10 ms if that is more.
 func (r *Replica) turnWithStep(step Ticks) Ticks {
 	return r.rank()*max(step, r.cfg.ElectionTimeout/100, 1) + r.handicap()
 }
 
-// timeToStoreVote is a generous estimate, from the flushes of this replica's log.
-func (r *Replica) timeToStoreVote() Ticks {
-	const flushesPerVote = 4
-	return flushesPerVote * r.flushTime.latest
-}
+// flushesPerVote is a generous estimate of the time to store a vote, in flushes of the log.
+const flushesPerVote = 4
+
+func (r *Replica) timeToStoreVote() Ticks { return flushesPerVote * r.flushTime.latest }
 
 // leaderRefuses handles a refused connection to the leader. That counts only once until the leader serves a fetch again, and
 // only with Pre-Vote, which keeps a single follower from deposing a leader.

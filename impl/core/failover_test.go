@@ -369,6 +369,7 @@ func TestPreVoteThatCanStillBeWonIsNotRepeated(t *testing.T) {
 func TestTurnGrowsOnASlowDisk(t *testing.T) {
 	for flush, turn := range map[Ticks]Ticks{1: 10, 8: 32, 300: 100} {
 		g := newRig(t, DiskState{}, nil).lead()
+		g.r.flushTime.latest = flush // it becomes the previous one
 		g.now = g.r.flushTime.began + flush
 		g.flush()
 		g.follow(5).reply(2, Message{Leader: 2, HighWatermark: UnknownOffset})
@@ -378,6 +379,15 @@ func TestTurnGrowsOnASlowDisk(t *testing.T) {
 		require.False(t, g.grantsPreVote(3, 0))
 		require.Equal(t, Ticks(10), g.untilStanding(), "the only voter that can win asks again soon")
 	}
+}
+
+func TestOneSlowFlushDoesNotLengthenTheTurn(t *testing.T) {
+	g := newRig(t, DiskState{}, nil).lead()
+	g.r.flushTime.latest = 1
+	g.now = g.r.flushTime.began + 300
+	g.flush()
+	g.follow(5).reply(2, Message{Leader: 2, HighWatermark: UnknownOffset})
+	require.Equal(t, Ticks(10), g.refuse(2).untilStanding())
 }
 
 func TestElectionTimerAllowsForStoringAVote(t *testing.T) {

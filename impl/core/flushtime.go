@@ -2,8 +2,8 @@ package core
 
 // flushTime measures the flushes of the log, one at a time.
 type flushTime struct {
-	// latest is the duration of the last flush that was timed.
-	latest Ticks
+	// latest is the duration of the last flush that was timed, and previous that of the one before.
+	latest, previous Ticks
 	// timed is the number of the flush that is being timed, or 0.
 	timed FlushID
 	began Ticks
@@ -17,6 +17,11 @@ func (f *flushTime) asked(number FlushID, now Ticks) {
 
 func (f *flushTime) completed(number FlushID, now Ticks) {
 	if f.timed != 0 && number >= f.timed {
-		f.timed, f.latest = 0, now-f.began
+		f.timed = 0
+		f.previous = f.latest
+		f.latest = now - f.began
 	}
 }
+
+// sustained is the duration that the last two flushes have both reached.
+func (f *flushTime) sustained() Ticks { return min(f.latest, f.previous) }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"path"
 	"slices"
-	"strings"
 
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/internal/iolock"
@@ -99,7 +98,7 @@ func (d *Driver) NoteStopped() error {
 // isEmptied reports whether the node's whole directory has lost its files.
 func (d *Driver) isEmptied() bool {
 	names, err := d.snap.fsys.List(path.Dir(d.secondCopyName()))
-	isOwn := func(name string) bool { return name != "lost+found" && !strings.HasPrefix(name, ".") }
+	isOwn := func(name string) bool { return !smallfile.IsIncidental(name) }
 	return err == nil && !slices.ContainsFunc(names, isOwn)
 }
 

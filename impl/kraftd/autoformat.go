@@ -7,11 +7,11 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/quorate/quorate/impl/config"
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/smallfile"
 	"github.com/quorate/quorate/impl/internal/supervisor"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/metaprops"
@@ -162,7 +162,7 @@ func allEmpty(fsys fs.FS, dirs []string) bool {
 		entries, err := fsys.List(dir)
 		if err != nil && !errors.Is(err, os.ErrNotExist) || slices.ContainsFunc(entries, func(name string) bool {
 			isLeftover := supervisor.IsVoteFile(name) || name == supervisor.RefusedFile
-			return name != "lost+found" && !strings.HasPrefix(name, ".") && !isLeftover
+			return !smallfile.IsIncidental(name) && !isLeftover
 		}) {
 			return false
 		}

@@ -32,7 +32,7 @@ func (m *membership) ownFault(ctx context.Context) string {
 		}
 		asked++
 		go func() {
-			response, err := m.node.Ask(ctx, addr, wire.DescribeQuorumRequest())
+			response, err := m.node.AskNode(ctx, v.Key.ID, addr, wire.DescribeQuorumRequest())
 			outcomes <- outcome{v.Key.ID, response, err}
 		}()
 	}

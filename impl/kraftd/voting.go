@@ -178,7 +178,8 @@ func (m *membership) committed(ctx context.Context) (core.Offset, error) {
 func (m *membership) unreachable(ctx context.Context) string {
 	const unlisted = "is a voter, but the voter set does not have its listener "
 	for _, l := range m.cfg.Listeners { // the voters may switch to it next
-		if _, advertised := m.node.Endpoint(m.cfg.ID, l.Name); advertised && m.address(m.cfg.ID, l.Name) == "" {
+		_, advertised := m.node.Endpoint(m.cfg.ID, l.Name)
+		if advertised && m.updatesOwnEntry() && m.address(m.cfg.ID, l.Name) == "" {
 			return unlisted + l.Name
 		}
 	}
@@ -194,11 +195,19 @@ func (m *membership) unreachable(ctx context.Context) string {
 		return fmt.Sprintf("is a voter, but its address %s %v", addr, err)
 	}
 	defer conn.Close()
-	if conn.Peer.Node != m.cfg.ID {
+	if conn.Peer.Node != m.cfg.ID || !conn.Peer.MayBelongTo(m.node.ClusterID()) {
 		return fmt.Sprintf("is a voter, but another node answers at its address %s", addr)
 	}
 	m.reached = addr
 	return ""
+}
+
+// updatesOwnEntry reports whether the node sends its listeners to the leader. Without an address for the quorum's listener, it
+// leaves its entry in the voter set as it is, so the other listeners never appear there.
+func (m *membership) updatesOwnEntry() bool {
+	host, _, _ := net.SplitHostPort(m.cfg.Advertised)
+	isConfigured := func(v node.Voter) bool { return v.ID == m.cfg.ID }
+	return config.Reachable(host) || slices.ContainsFunc(m.cfg.Voters, isConfigured)
 }
 
 // address returns the address at which the voters look for a listener of one of them, or "".

@@ -120,7 +120,7 @@ func (n *Node) compareStates() {
 }
 
 func (n *Node) exchangeDigests(leader core.ReplicaID) error {
-	conn, err := n.dial(n.group.Ctx, n.addresses.Addr(leader), n.requestTimeout())
+	conn, _, err := n.reach(n.group.Ctx, leader, n.addresses.Addr(leader), n.requestTimeout())
 	if err != nil {
 		return err
 	}

@@ -5,12 +5,19 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/node/internal/dial"
 )
 
+// destination is what a connection was verified for. One address can lead to different nodes over time.
+type destination struct {
+	id   core.ReplicaID
+	addr string
+}
+
 type pooledConn struct {
 	*dial.Conn
-	addr  string
+	to    destination
 	close func()
 	// returned is the value of [connPool].returned after its last call.
 	returned int64
@@ -34,15 +41,14 @@ const (
 	idleTimeouts = 5
 )
 
-// take returns an idle connection to an address, or nil. It closes any connections to other addresses that it
-// encounters.
-func (p *connPool) take(addr string) *pooledConn {
+// take returns an idle connection to a destination, or nil. It closes any connections to others that it encounters.
+func (p *connPool) take(to destination) *pooledConn {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for len(p.idle) > 0 {
 		c := p.idle[len(p.idle)-1]
 		p.idle = p.idle[:len(p.idle)-1]
-		if c.addr == addr {
+		if c.to == to {
 			return c
 		}
 		c.close()

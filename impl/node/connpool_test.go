@@ -24,7 +24,7 @@ func TestSpareConnectionsExpire(t *testing.T) {
 		for range 30 {
 			var taken []*pooledConn
 			for range inUse {
-				taken = append(taken, pool.take(""))
+				taken = append(taken, pool.take(destination{}))
 			}
 			for _, c := range taken {
 				pool.put(c, time.Second)

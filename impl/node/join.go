@@ -1,7 +1,6 @@
 package node
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"sync"
@@ -173,7 +172,7 @@ func (n *Node) requestChange(leader core.ReplicaID, q kmsg.Request) error {
 	if addr == "" {
 		return fmt.Errorf("the address of the leader, replica %d, is unknown", leader)
 	}
-	r, err := n.Ask(n.group.Ctx, addr, q)
+	r, err := n.AskNode(n.group.Ctx, leader, addr, q)
 	if err != nil {
 		return err
 	}
@@ -197,39 +196,4 @@ func (n *Node) requestChange(leader core.ReplicaID, q kmsg.Request) error {
 	}
 	n.group.Log().Info("the leader accepted a change of the voter set", "node", int(n.cfg.ID), "request", what, "leader", int(leader))
 	return nil
-}
-
-// ErrNotServed means that the peer does not support the request.
-var ErrNotServed = dial.ErrNotServed
-
-// AskLeader is like Ask, but sends the request to the current leader.
-func (n *Node) AskLeader(ctx context.Context, q kmsg.Request) (kmsg.Response, error) {
-	leader := n.Leader()
-	addr := n.addresses.Addr(leader)
-	if leader == core.NoReplica || addr == "" {
-		return nil, &OpError{Code: core.NotLeaderOrFollower, Leader: leader}
-	}
-	return n.Ask(ctx, addr, q)
-}
-
-// Ask sends a request to the node at addr on a new connection, in the newest version that the peer and
-// kmsg support, and returns the response.
-func (n *Node) Ask(ctx context.Context, addr string, q kmsg.Request) (kmsg.Response, error) {
-	// The leader may need a full request timeout to respond, plus its linger time.
-	timeout := 2*n.requestTimeout() + time.Duration(n.coreCfg.AppendLinger)*time.Millisecond
-	conn, err := n.dial(ctx, addr, timeout)
-	if err != nil {
-		return nil, err
-	}
-	defer conn.Close()
-	return conn.Ask(q, timeout)
-}
-
-// dial connects to a node for a caller other than the loop. A refusal by the peer is an [*OpError].
-func (n *Node) dial(ctx context.Context, addr string, timeout time.Duration) (*dial.Conn, error) {
-	c, code, err := n.dialer.Dial(ctx, addr, timeout, fmt.Sprintf("%snode-%d", dial.ClientPrefix, n.cfg.ID))
-	if err == nil && code != core.None {
-		err = &OpError{Code: code, Leader: core.NoReplica}
-	}
-	return c, err
 }

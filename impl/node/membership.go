@@ -200,20 +200,20 @@ func (n *Node) probeVoter(c core.Voter) (v core.Voter, refused core.ErrorCode, w
 	described := driver.Voter(c)
 	e, _ := n.endpointOf(described)
 	addr := peers.HostPort(e.Host, e.Port)
-	conn, err := n.dial(n.group.Ctx, addr, n.requestTimeout())
+	conn, err := n.dialNode(n.group.Ctx, c.Key.ID, addr, n.requestTimeout())
+	if wrong, ok := errors.AsType[*dial.WrongNodeError](err); ok {
+		return c, core.RequestTimedOut, wrong.Error()
+	}
 	if err != nil {
 		return c, core.RequestTimedOut, fmt.Sprintf("the leader cannot reach the voter at %s: %v", addr, err)
 	}
 	defer conn.Close()
 	const level = 1 // the current or upcoming kraft.version
-	switch can := conn.Peer.KRaftVersion; {
-	case conn.Peer.Node != core.NoReplica && conn.Peer.Node != c.Key.ID:
-		return c, core.RequestTimedOut, fmt.Sprintf("node %d responds at %s", conn.Peer.Node, addr)
-	case !can.OK || level < can.Min || level > can.Max:
+	can := conn.Peer.KRaftVersion
+	if !can.OK || level < can.Min || level > can.Max {
 		return c, core.InvalidRequest, fmt.Sprintf("the voter does not support kraft.version %d", level)
-	default:
-		described.MinVersion, described.MaxVersion = can.Min, can.Max
 	}
+	described.MinVersion, described.MaxVersion = can.Min, can.Max
 	if why := n.mayLackClusterID(conn); why != "" {
 		return c, core.RequestTimedOut, why
 	}

@@ -24,7 +24,17 @@ func Call(ctx context.Context, cfg Config, addr string, request []byte) ([]byte,
 	return n.call(ctx, conn, (*dial.Conn).Ask, request)
 }
 
-// CallLeader is [Call] for the leader that this node knows, on a pooled connection. The error is an
+// CallNode is [Call] for a certain node of this cluster, as [Node.AskNode] is for Ask.
+func (n *Node) CallNode(ctx context.Context, id core.ReplicaID, addr string, request []byte) ([]byte, error) {
+	conn, _, err := n.reach(ctx, id, addr, n.requestTimeout())
+	if err != nil {
+		return nil, err
+	}
+	defer conn.Close()
+	return n.call(ctx, conn, (*dial.Conn).Ask, request)
+}
+
+// CallLeader is [Node.CallNode] for the leader that this node knows, on a pooled connection. The error is an
 // [*OpError], which is ErrUnknown if the request may have arrived.
 func (n *Node) CallLeader(ctx context.Context, request []byte) ([]byte, error) {
 	return n.callLeader(ctx, (*dial.Conn).Ask, request)
@@ -37,6 +47,10 @@ func (n *Node) CallLeaderWithKeepAlive(ctx context.Context, request []byte) ([]b
 	return n.callLeader(ctx, (*dial.Conn).AskWithKeepAlive, request)
 }
 
+// CloseIdleConnections closes the pooled connections of [Node.CallLeader]. Call it if a response shows that its sender is not the
+// leader. The handshake cannot tell the leader from a removed node with its id, or from another cluster's node of 0.10 or earlier.
+func (n *Node) CloseIdleConnections() { n.idleConns.closeUnusedSince(n.idleConns.returned.Load()) }
+
 // exchange sends a request and waits for the response.
 type exchange func(*dial.Conn, kmsg.Request, time.Duration) (kmsg.Response, error)
 
@@ -46,18 +60,18 @@ func (n *Node) callLeader(ctx context.Context, ask exchange, request []byte) ([]
 	if leader == core.NoReplica || addr == "" {
 		return nil, &OpError{Code: core.NotLeaderOrFollower, Leader: leader}
 	}
-	conn := n.idleConns.take(addr)
+	conn := n.idleConns.take(destination{leader, addr})
 	if conn == nil {
 		// The connection lives as long as the node, but ctx limits the attempt to open it.
 		lifetime, cancel := context.WithCancel(n.group.Ctx)
 		stop := context.AfterFunc(ctx, cancel)
-		opened, err := n.dial(lifetime, addr, n.requestTimeout())
+		opened, reached, err := n.reach(lifetime, leader, addr, n.requestTimeout())
 		stop()
 		if err != nil {
 			cancel()
 			return nil, &OpError{Leader: leader, Cause: err}
 		}
-		conn = &pooledConn{Conn: opened, addr: addr, close: cancel}
+		conn = &pooledConn{Conn: opened, to: destination{leader, reached}, close: cancel}
 	}
 	began := n.idleConns.returned.Load()
 	response, err := n.call(ctx, conn.Conn, ask, request)

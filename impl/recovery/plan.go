@@ -127,7 +127,7 @@ func (p *planner) recover(apply bool) (*Plan, error) {
 		return &Plan{Action: None, Copies: p.Copies}, err
 	}
 	if p.Action == None {
-		return &p.Plan, nil
+		return p.leaveUnchanged(apply)
 	}
 	if p.Action != Repair {
 		if err := p.checkRunning(); err != nil && apply {
@@ -169,7 +169,8 @@ func (p *planner) decide() (err error) {
 	if err != nil {
 		return err
 	}
-	p.contents = contents{history: p.chosen.history, static: p.staticVoters()}
+	// The committed offset keeps the node from truncating this log for a leader that lacks it.
+	p.contents = contents{history: p.chosen.history, committed: p.chosen.committedEnd().end, static: p.staticVoters()}
 	// The chosen log may be the result of an identical earlier recovery, with no leader elected since.
 	opened := p.chosen.history.last((*batch).opensEpoch)
 	done := opened != nil && opened.recovers() && p.satisfied()
@@ -183,6 +184,9 @@ func (p *planner) decide() (err error) {
 		err = p.repair()
 	case unchanged:
 		p.Steps = []string{"This node's files are intact. If a majority of the voters is permanently lost, list the new voters with -voters."}
+		if !p.own.history.contains(p.chosen.committedEnd()) {
+			p.Warnings = append(p.Warnings, "Nothing is copied from "+p.chosen.dir+". The node gets its further records only from a leader.")
+		}
 	default:
 		p.Steps = []string{"This node is already recovered."}
 	}
@@ -192,6 +196,46 @@ func (p *planner) decide() (err error) {
 		}
 	}
 	return err
+}
+
+// leaveUnchanged ends a plan without changes. Apply must not succeed if that would pass for a restore. A dry run does, since it
+// also serves to compare copies.
+func (p *planner) leaveUnchanged(apply bool) (*Plan, error) {
+	err := p.checkNothingToRestore()
+	switch {
+	case err == nil:
+	case apply:
+		return &Plan{Action: None, Copies: p.Copies}, err
+	default:
+		p.Steps = []string{err.Error() + "."}
+	}
+	return &p.Plan, nil
+}
+
+// checkNothingToRestore fails if the operator has passed a copy whose records the node will not get. A voter that merely lags is
+// fine, since its leader has them.
+func (p *planner) checkNothingToRestore() error {
+	if waitsForRefill := len(p.own.damage) > 0; waitsForRefill {
+		return nil
+	}
+	if p.own.history.end().end == 0 && p.chosen.history.end().end > 0 {
+		return fmt.Errorf("%s has no records, and gets none from %s: to restore that copy, list the new voters with -voters. "+
+			"If another voter is already recovered, pass its directory to -from", p.dir.path, p.chosen.dir)
+	}
+	if p.Use != "" && !p.own.history.contains(p.chosen.history.end()) {
+		return fmt.Errorf("%s is intact, so it gets no records from %s: to restore that copy, list the new voters with -voters",
+			p.dir.path, p.chosen.dir)
+	}
+	if len(p.Voters) == 0 || p.AcceptLoss {
+		return nil
+	}
+	for _, loss := range p.losses(p.own) {
+		if loss.Committed {
+			return fmt.Errorf("%s is already recovered, but lacks committed records of %s: to restore that copy, run -undo first. "+
+				"To do without them, add -accept-loss", p.dir.path, loss.Copy)
+		}
+	}
+	return nil
 }
 
 // adopt copies a log that another voter has recovered.

@@ -14,6 +14,7 @@ import (
 // Reasons in the errors of commands.
 const (
 	reasonNoLeader      = "there is no leader"
+	reasonOtherCluster  = "belongs to another cluster"
 	reasonOverloaded    = "the leader's state machine is behind"
 	reasonNotProposed   = "the command was not proposed"
 	reasonLogBehind     = "this node's log is behind"
@@ -90,5 +91,12 @@ func (n *Node) opError(cause error, reason string, unknown bool) error {
 }
 
 func (n *Node) notProposed(cause error) error {
-	return n.opError(cause, cmp.Or(n.trouble(), reasonNotProposed), false)
+	return n.opError(cause, cmp.Or(n.trouble(), n.whyNotProposed()), false)
+}
+
+func (n *Node) whyNotProposed() string {
+	if why := n.whyNoSession.Load(); why != nil && *why != "" {
+		return reasonNotProposed + ": " + *why
+	}
+	return reasonNotProposed
 }

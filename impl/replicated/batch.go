@@ -3,10 +3,12 @@ package replicated
 import "github.com/quorate/quorate/impl/node"
 
 // BatchMachine is a [DiskMachine] that applies several commands in one transaction. That helps if transactions are
-// costly and many commands are pending.
+// costly and many commands are pending. Omit it if one command takes 50 ms or more, and a transaction much less: under
+// overload, the node would take the cost of such commands for that of the transaction, and admit too many.
 type BatchMachine interface {
 	DiskMachine
-	// ApplyBatch is called instead of ApplyAt. It must have the effect of ApplyAt for each command in order, and return
+	// ApplyBatch is called instead of ApplyAt, which is never called and may panic, like Apply.
+	// It must have the effect of ApplyAt for each command in order, and return
 	// one result for each. Nodes divide the commands into different batches, so no result may depend on that.
 	ApplyBatch(indexes []int64, commands [][]byte) (results [][]byte, err error)
 }

@@ -70,6 +70,13 @@ type Config struct {
 	Logger *slog.Logger
 	// Dial opens the connections to other nodes. The default is plain TCP.
 	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
+	// OpenListener, if not nil, supplies the connections from other nodes, for example from a shared port or through your own TLS.
+	// It has the type of [net.ListenConfig.Listen]. Each Open calls it at most once, with Listen or else Addr.
+	//
+	// The node closes the listener when it stops, also if Open fails. If the port must stay open, return a wrapper whose Close
+	// ends only its own Accept. The node never waits for Accept, and closes a connection that arrives too late.
+	// SuperUsers knows only the certificates of Config.TLS.
+	OpenListener func(ctx context.Context, network, addr string) (net.Listener, error)
 	// Metrics, if not nil, registers the node's metrics from Open until Close.
 	Metrics prometheus.Registerer
 	// Tune, if not nil, may change further settings, such as timeouts, retention, access rules and tracing.

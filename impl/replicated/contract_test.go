@@ -338,3 +338,26 @@ func TestSessionOpensUnderSteadyCalls(t *testing.T) {
 		})
 	}
 }
+
+// panicking is a DiskMachine whose snapshots panic in one of their two steps.
+type panicking struct {
+	*database
+	whenWritten bool
+}
+
+func (p panicking) Snapshot() (func(io.Writer) error, error) {
+	if !p.whenWritten {
+		panic("no view")
+	}
+	return func(io.Writer) error { panic("no view") }, nil
+}
+
+func TestPanicInSnapshotFailsOnlyTheBackup(t *testing.T) {
+	for _, whenWritten := range []bool{false, true} {
+		onOneNode(t, panicking{newDatabase(), whenWritten}, func(c *damageable, n *replicated.Node) {
+			require.ErrorContains(t, n.Backup(c.within(time.Minute), "/backup"), "panic: no view")
+			c.add(1, 1)
+			require.NoError(t, n.Close())
+		})
+	}
+}

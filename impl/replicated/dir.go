@@ -22,6 +22,10 @@ import (
 // that is removed later therefore does not add itself again.
 const joiningFile = "joining"
 
+// neverCaughtUp is the first text of joiningFile. An observer keeps the file, and empties it once it has caught up. Releases up
+// to 0.10 create it empty.
+const neverCaughtUp = "never caught up\n"
+
 // directory describes a node's directory before the node starts.
 type directory struct {
 	// isNew is set if meta.properties is missing. That file is written last, so the directory has never been part
@@ -145,7 +149,7 @@ func (c *Config) create(ctx context.Context, cfg node.Config, d directory, index
 	switch {
 	case err != nil:
 	case d.joining:
-		err = fs.WriteFile(fsys, path.Join(c.Dir, joiningFile), nil)
+		err = fs.WriteFile(fsys, path.Join(c.Dir, joiningFile), []byte(neverCaughtUp))
 	case c.Restore != "":
 		from, err = c.restore(ctx, cfg, index)
 	default:

@@ -19,7 +19,7 @@ import (
 // DiskMachine is a [StateMachine] that stores its state, for example in a database. A restart resumes after the
 // machine's own index, and the node does not copy the state to trim its log. Snapshot and Restore serve only backups
 // and nodes that are new, far behind or repaired. After a repair, Restore may bring an older state and a lower index.
-// Apply is never called. All nodes of a cluster must have a DiskMachine, or none.
+// Apply is never called, and may just panic. All nodes of a cluster must have a DiskMachine, or none.
 //
 // The state includes the index and the stored results: Snapshot must write them, and Restore must replace them. After
 // a crash, the state must be one that the machine had after some call, no older than the last Sync. A crash in

@@ -10,22 +10,24 @@ import (
 	"time"
 )
 
-// A failed Open returns soon, even if its machine is still in a call. Its node then closes in the background. The next Open
-// with that machine waits for that, and does the rollback. A rollback never begins outside a call of Open, since the user may
-// by then have passed the machine's storage to another node.
+// After a failed Open, a machine in memory must be rolled back before the next Open can use it. The rule is:
+//
+//	No rollback outlives the call of Open that began it.
+//
+// Once Open has returned, the user may give the machine's storage to another machine, and a late Restore would erase that one's
+// state. So the rollback runs on the goroutine of Open, without a time limit. It cannot begin while another method of the machine
+// runs. Open waits only briefly for that, and otherwise leaves the rollback to the next Open with that machine.
 
 // abortTimeout is how long a failed Open waits for the node to close. It is shorter than machineTimeout, since the caller's
 // context may have ended.
 const abortTimeout = 1500 * time.Millisecond
 
-// failedOpen is a call of Open whose machine cannot be used again yet. failedOpens guards it.
+// failedOpen is a call of Open whose machine cannot be used again yet.
 type failedOpen struct {
 	dir      string
 	rollback *rollback
-	// isBusy is set while the node closes, or the rollback runs.
+	// isBusy is set while the node closes, or the rollback runs. failedOpens guards it.
 	isBusy bool
-	// failure is that of the last rollback, until an Open has reported it.
-	failure error
 }
 
 // failedOpens has no channels, because its entries may belong to different bubbles of testing/synctest.
@@ -43,11 +45,11 @@ func (n *Node) abortOpen() error {
 	go func() {
 		n.Close() // its error is reported below
 		n.node.Node().WaitForMachine()
-		f.pause(n.rollback.isNeeded() && n.machine.HasBegunCommand(), nil)
+		f.release(n.rollback.isNeeded() && n.machine.HasBegunCommand())
 	}()
 	ctx, cancel := context.WithTimeout(context.Background(), abortTimeout)
 	defer cancel()
-	err := f.await(ctx, "the node is still closing")
+	err := f.rollBack(ctx, "the node is still closing")
 	return errors.Join(n.Err(), err)
 }
 
@@ -57,57 +59,59 @@ func awaitFailedOpen(ctx context.Context, cfg *Config) error {
 	earlier := slices.DeleteFunc(slices.Clone(failedOpens.all), func(f *failedOpen) bool { return !f.hasMachineOf(cfg) })
 	failedOpens.Unlock()
 	for _, f := range earlier {
-		if err := f.await(ctx, "the state machine has not returned from a call of an earlier Open"); err != nil {
+		if err := f.rollBack(ctx, "the state machine has not returned from a call of an earlier Open"); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (f *failedOpen) await(ctx context.Context, waiting string) error {
+// rollBack waits until the machine is idle, and restores its first state if it has left that. ctx limits only the wait.
+func (f *failedOpen) rollBack(ctx context.Context, waiting string) error {
 	const pollEvery = 2 * time.Millisecond
-	for {
-		if isOver, err := f.advance(); isOver {
-			return err
-		}
+	for !f.acquire() {
 		select {
 		case <-time.After(pollEvery):
 		case <-ctx.Done():
 			return fmt.Errorf("%s: %w", waiting, ctx.Err())
 		}
 	}
-}
-
-// advance begins the rollback if that is due. It reports whether the machine is ready, or the rollback has failed.
-func (f *failedOpen) advance() (isOver bool, err error) {
-	failedOpens.Lock()
-	defer failedOpens.Unlock()
-	switch {
-	case f.isBusy:
-		return false, nil
-	case f.failure != nil:
-		err, f.failure = f.failure, nil // the next Open tries again
-		return true, fmt.Errorf("a failed Open has left commands in Config.Machine, so use a new one: %w", err)
-	case !slices.Contains(failedOpens.all, f):
-		return true, nil
+	if !f.isListed() {
+		f.release(false)
+		return nil
 	}
-	f.isBusy = true
-	go func() {
-		err := f.rollback.restore()
-		f.pause(err != nil, err)
-	}()
-	return false, nil
+	err := f.rollback.restore()
+	// After a failure, the next Open tries again. But the entry must not refuse a new machine that looks the same.
+	f.release(err != nil && refersToState(reflect.ValueOf(f.rollback.user)))
+	if err != nil {
+		return fmt.Errorf("a failed Open has left commands in Config.Machine, so use a new one: %w", err)
+	}
+	return nil
 }
 
-// pause ends a use of the machine. The entry stays while the machine has commands. But it must not refuse a new machine that
-// looks the same.
-func (f *failedOpen) pause(hasCommands bool, failure error) {
+// acquire begins a use of the machine, unless it is busy.
+func (f *failedOpen) acquire() bool {
 	failedOpens.Lock()
 	defer failedOpens.Unlock()
-	f.isBusy, f.failure = false, failure
-	if !hasCommands || failure != nil && !refersToState(reflect.ValueOf(f.rollback.user)) {
+	wasIdle := !f.isBusy
+	f.isBusy = true
+	return wasIdle
+}
+
+// release ends a use of the machine. The entry stays in the list only while a rollback is due.
+func (f *failedOpen) release(isRollbackDue bool) {
+	failedOpens.Lock()
+	defer failedOpens.Unlock()
+	f.isBusy = false
+	if !isRollbackDue {
 		failedOpens.all = slices.DeleteFunc(failedOpens.all, func(other *failedOpen) bool { return other == f })
 	}
+}
+
+func (f *failedOpen) isListed() bool {
+	failedOpens.Lock()
+	defer failedOpens.Unlock()
+	return slices.Contains(failedOpens.all, f)
 }
 
 // hasMachineOf compares the machines. If their values cannot tell, it takes an equal directory for a repeated call.

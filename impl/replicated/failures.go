@@ -57,6 +57,16 @@ func (f *failures) trouble(kind string, lasts time.Duration) string {
 	return fmt.Sprintf("all %s have timed out for %v, the last with: %v", kind, s.last.Sub(s.first).Round(time.Millisecond), s.err)
 }
 
+// endExplainedFailures ends both series while Trouble has another cause. They would otherwise be shown once that has passed,
+// although the next call would succeed.
+func (n *Node) endExplainedFailures() {
+	hasSeries := n.failedWrites.series.Load() != nil || n.failedReads.series.Load() != nil
+	if hasSeries && n.trouble() != "" {
+		n.failedWrites.series.Store(nil)
+		n.failedReads.series.Store(nil)
+	}
+}
+
 // callsTrouble is not part of [Node.trouble], which the errors of those calls include.
 func (n *Node) callsTrouble() string {
 	return cmp.Or(n.failedWrites.trouble("writes", n.stallTimeout()), n.failedReads.trouble("reads", n.stallTimeout()))

@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/impl/core"
@@ -22,9 +23,11 @@ func (n *Node) do(ctx context.Context, q message) ([]byte, error) {
 		unknown = unknown || r.mayHaveEffect()
 		if r.asksForRetry() && ctx.Err() == nil {
 			reason = string(r.body)
+			n.noteOpening(q, reason)
 		}
 		return !r.asksForRetry()
 	})
+	n.noteOpening(q, "")
 	switch {
 	case cause == ErrStopped:
 		reason = ""
@@ -37,6 +40,13 @@ func (n *Node) do(ctx context.Context, q message) ([]byte, error) {
 	}
 	// Callers see no effect of a read or of an unused session.
 	return nil, n.opError(cause, reason, unknown && q.kind != kindRead && q.kind != kindOpen)
+}
+
+// noteOpening keeps the reason why a session is not open yet, for the commands that wait for it.
+func (n *Node) noteOpening(q message, reason string) {
+	if q.kind == kindOpen {
+		n.whyNoSession.Store(&reason)
+	}
 }
 
 // ask passes a request to the leader once.
@@ -68,7 +78,7 @@ func (n *Node) doForOffset(ctx context.Context, q message) (int64, error) {
 // all requests of its call.
 func (n *Node) forward(ctx context.Context, q message) message {
 	if !knowsLeader(n.node.State()) {
-		return failure(kindRetry, "there is no leader")
+		return failure(kindRetry, reasonNoLeader)
 	}
 	if q.kind == kindRead {
 		return n.reads.do(ctx, q)
@@ -148,6 +158,9 @@ func (n *Node) call(ctx context.Context, requests []message) []message {
 	responses, failed := decode(body), failure(kindUnknown, "the leader's response is malformed")
 	switch {
 	case err == nil && len(responses) == len(requests):
+		if slices.ContainsFunc(responses, isFromWrongNode) {
+			n.node.now().CloseIdleConnections() // the next attempt looks the address up again
+		}
 		return responses
 	case errors.Is(err, node.ErrUnknown):
 		failed = failure(kindUnknown, "forward to the leader: %v", errors.Unwrap(err))
@@ -157,9 +170,17 @@ func (n *Node) call(ctx context.Context, requests []message) []message {
 	return slices.Repeat([]message{failed}, len(requests))
 }
 
-// callNode sends a request to any node, on a new connection.
-func (n *Node) callNode(ctx context.Context, addr string, q message) (message, error) {
-	body, err := node.Call(ctx, n.cfg, addr, encode([]message{{kind: kindCluster, body: []byte(n.cfg.ClusterID)}, q}))
+// isFromWrongNode reports whether the sender of a response does not lead this cluster. Every release sends these texts.
+func isFromWrongNode(r message) bool {
+	if r.kind != kindRetry {
+		return false
+	}
+	return string(r.body) == reasonNoLeader || strings.HasSuffix(string(r.body), reasonOtherCluster)
+}
+
+// callNode sends a request to any member, on a new connection.
+func (n *Node) callNode(ctx context.Context, id core.ReplicaID, addr string, q message) (message, error) {
+	body, err := n.node.now().CallNode(ctx, id, addr, encode([]message{{kind: kindCluster, body: []byte(n.cfg.ClusterID)}, q}))
 	if responses := decode(body); err == nil && len(responses) == 1 {
 		return responses[0], nil
 	}

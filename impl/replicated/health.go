@@ -41,6 +41,7 @@ func (n *Node) watch() {
 			return
 		}
 		n.observeLeader() // a stalled machine is not notified
+		n.endExplainedFailures()
 		if i%(healthChecks/4) == 0 && n.window.Congested() {
 			go n.measureTrip()
 		}
@@ -123,7 +124,7 @@ func (n *Node) askProgress(ctx context.Context, voters []Member) []progress {
 			continue
 		}
 		asking.Go(func() {
-			r, err := n.callNode(ctx, v.Addr, message{kind: kindProgress})
+			r, err := n.callNode(ctx, core.ReplicaID(v.ID), v.Addr, message{kind: kindProgress})
 			switch {
 			case err != nil:
 			case r.kind != kindOK:

@@ -147,7 +147,8 @@ func TestOperationsDoNotWaitForMachines(t *testing.T) {
 	require.NoError(t, all[0].Remove(ctx, 2))
 	backup := t.TempDir()
 	require.NoError(t, all[0].Backup(ctx, backup))
-	require.ErrorContains(t, all[0].Leave(ctx), "may still be running")
+	require.NoError(t, all[0].Leave(ctx))
+	require.ErrorContains(t, all[0].Close(), "may still be running")
 	require.Equal(t, []int{1}, voterIDs(all[1]))
 
 	// The directory and the address are free again.

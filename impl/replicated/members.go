@@ -209,7 +209,7 @@ func (n *Node) remove(ctx context.Context, id int, force bool) error {
 // Leave removes this node from the voters, and closes it. Its directory may then be deleted. If the removal fails,
 // for example with ErrNoMajority, the node keeps running. Leave never removes another node that has this one's id.
 //
-// It does not wait for running queries and backups. Call [Node.Close] too, before you close the machine's storage.
+// It waits at most two seconds for a busy machine, and then succeeds. Call [Node.Close] too, before you close the machine's storage.
 func (n *Node) Leave(ctx context.Context) error {
 	if err := n.changeVoters(ctx, kindRemove, change{ID: n.cfg.ID, Directory: n.cfg.Directory}); err != nil {
 		return err

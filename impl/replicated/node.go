@@ -50,6 +50,8 @@ type Node struct {
 	writes   forwarder
 	stream   stream
 	done     chan struct{}
+	// machineHasReturned is set once the node has stopped, and its last call of the machine has returned.
+	machineHasReturned atomic.Bool
 
 	lag                  logLag
 	window               *flow.Window
@@ -61,6 +63,8 @@ type Node struct {
 	stall  atomic.Pointer[string] // explains a stall of the machine, or is nil
 	local  localReads
 	source source
+	// whyNoSession is the latest failure of an attempt to open a session, until that has ended.
+	whyNoSession atomic.Pointer[string]
 	// Each counts the failures of one kind of call, since its last success.
 	failedWrites, failedReads failures
 
@@ -94,13 +98,14 @@ func (n *Node) log() *slog.Logger {
 // runs, so its storage may be closed. Only a later [Node.QueryStale] calls it again.
 //
 // If a method does not return within two seconds, Close releases the directory and the address anyway, and returns an error.
+// Once the method has returned, a further call of Close succeeds.
 func (n *Node) Close() error {
 	n.node.Close()
 	<-n.done
-	err := n.Err()
-	if errors.Is(err, node.ErrMachineBusy) { // it has waited long enough
-		return err
+	if err := n.Err(); errors.Is(err, node.ErrMachineBusy) && !n.machineHasReturned.Load() {
+		return err // it has waited long enough
 	}
+	err := n.failure()
 	if stuck := n.awaitCallers(); stuck != nil {
 		return errors.Join(err, stuck)
 	}
@@ -112,10 +117,20 @@ func (n *Node) closeWithin(ctx context.Context) error {
 	go n.node.Close()
 	select {
 	case <-n.done:
-		return n.Err()
+		return n.failure()
 	case <-ctx.Done():
 		return errors.Join(n.Err(), fmt.Errorf("the node is still closing: %w", ctx.Err()))
 	}
+}
+
+// failure is Err, except that a machine which was merely busy at the stop is no failure.
+func (n *Node) failure() error {
+	err := n.Err()
+	// errors.Is would also match if the node had failed before, and both errors were joined.
+	if wasOnlyBusy := errors.Unwrap(err) == node.ErrMachineBusy; wasOnlyBusy {
+		return nil
+	}
+	return err
 }
 
 // Done is closed when the node has stopped, by Close or after a failure.

@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"path"
 
+	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/snapshot"
 )
@@ -32,7 +33,7 @@ type exportHeader struct{ Index, ResultsFrom int64 }
 
 // stageFromLeader makes sure that the node durably has a state for a checkpoint, which needs an index.
 func (n *Node) stageFromLeader(ctx context.Context, r node.SnapshotReader, need int64) error {
-	from := n.node.LeaderAddr()
+	leader, addr := n.node.Leader(), n.node.LeaderAddr()
 	n.pulling.Lock() // a new leader may offer its checkpoint during a transfer
 	defer n.pulling.Unlock()
 	if staged, err := n.openStaged(fileSystem(&n.cfg), need, r.ID().End); staged != nil || err != nil {
@@ -44,7 +45,7 @@ func (n *Node) stageFromLeader(ctx context.Context, r node.SnapshotReader, need 
 	if n.machine.Index() >= need {
 		return n.syncWithin(ctx)
 	}
-	return n.pull(ctx, from, exportRequest{ID: rand.Uint64(), Need: need, End: r.ID().End})
+	return n.pull(ctx, leader, addr, exportRequest{ID: rand.Uint64(), Need: need, End: r.ID().End})
 }
 
 // syncWithin is syncMachine for a caller that must not wait for a stuck machine.
@@ -59,13 +60,13 @@ func (n *Node) syncWithin(ctx context.Context) error {
 	}
 }
 
-// pull stages the state of the node at an address.
-func (n *Node) pull(ctx context.Context, addr string, q exportRequest) error {
+// pull stages the state of another node.
+func (n *Node) pull(ctx context.Context, id core.ReplicaID, addr string, q exportRequest) error {
 	next := func() (chunk []byte, err error) {
 		body, _ := json.Marshal(q) // numbers cannot fail
 		for failures := 0; failures < chunkAttempts && ctx.Err() == nil; {
 			var r message
-			switch r, err = n.callNode(ctx, addr, message{kind: kindExport, body: body}); {
+			switch r, err = n.callNode(ctx, id, addr, message{kind: kindExport, body: body}); {
 			case err != nil:
 				failures++
 			case r.kind == kindOK:

@@ -8,6 +8,7 @@ import (
 	"path"
 	"time"
 
+	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/internal/supervisor"
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/node"
@@ -23,7 +24,8 @@ const machineTimeout = 2 * time.Second
 // a damaged file. ctx limits only the call.
 //
 // After an error, Open may be repeated with the same Config. A machine in memory is restored to its first state for that,
-// if it has executed commands. The next call waits until the failed one no longer uses the machine.
+// if it has executed commands, and ctx does not limit that Restore. If the error says that the node is still closing, another
+// method may still run. The next Open with that machine waits for it, but do not give its storage to a new machine.
 func Open(ctx context.Context, cfg Config) (*Node, error) {
 	ctx, giveBack := borrow(ctx)
 	defer giveBack()
@@ -56,6 +58,13 @@ func open(ctx context.Context, cfg Config) (*Node, error) {
 		return nil, err
 	}
 	n.cfg.Properties = path.Join(cfg.Dir, metaprops.FileName)
+	if cfg.OpenListener != nil && n.cfg.Listener == nil {
+		listener, err := cfg.OpenListener(ctx, "tcp", n.cfg.Listen)
+		if err != nil {
+			return nil, fmt.Errorf("Config.OpenListener: %w", err)
+		}
+		n.cfg.Listener = listener // the supervisor closes it, also if its start fails
+	}
 	p := &program{n: n, cfg: cfg}
 	n.node = replica{supervisor.New(&n.cfg, p)}
 	if err := n.node.Start(ctx); err != nil {
@@ -72,6 +81,8 @@ func open(ctx context.Context, cfg Config) (*Node, error) {
 		n.mu.Unlock()
 		p.unregister()
 		close(n.done)
+		n.node.Node().WaitForMachine()
+		n.machineHasReturned.Store(true)
 	}()
 	go n.watch()
 	if trouble := n.observerTrouble(); trouble != "" {
@@ -94,6 +105,18 @@ func (n *Node) catchUp(ctx context.Context) error {
 	return n.barrier(ctx)
 }
 
+// catchUpOnce is catchUp for an observer, until that has succeeded once in its directory. Later starts need no leader.
+func (n *Node) catchUpOnce(ctx context.Context) error {
+	fsys, name := fileSystem(&n.cfg), path.Join(n.cfg.Dir, joiningFile)
+	if text, err := fs.ReadFile(fsys, name); err == nil && string(text) != neverCaughtUp {
+		return nil
+	}
+	if err := n.catchUp(ctx); err != nil {
+		return err
+	}
+	return fs.WriteFile(fsys, name, nil)
+}
+
 // awaitReady waits until the machine is restored, and a new node has joined its cluster.
 func (n *Node) awaitReady(ctx context.Context, cfg *Config, d directory) error {
 	if err := n.node.WaitApplied(ctx, 0); err != nil {
@@ -108,8 +131,8 @@ func (n *Node) awaitReady(ctx context.Context, cfg *Config, d directory) error {
 		return err
 	case (d.joining || rejoins) && !cfg.Observer:
 		return n.join(ctx)
-	case d.joining && d.isNew:
-		return n.catchUp(ctx)
+	case d.joining:
+		return n.catchUpOnce(ctx)
 	case d.isNew && cfg.Bootstrap && len(cfg.sortedJoin()) > 1:
 		// If the only voter acknowledged a command and lost its disk, all nodes would be empty again.
 		return n.await(ctx, "another node to join", func(s node.State) bool { return len(s.VoterSet.Voters) > 1 })

@@ -72,7 +72,7 @@ func captureFirst(machine *session.Machine) *savedState {
 	for _, pause := range []time.Duration{0, 10 * time.Millisecond, 100 * time.Millisecond} {
 		time.Sleep(pause)
 		var snapshot bytes.Buffer
-		if err = recovering(func() error { return machine.WriteState(&snapshot) }); err == nil {
+		if err = session.Recovering(func() error { return machine.WriteState(&snapshot) }); err == nil {
 			return &savedState{snapshot: snapshot.Bytes()}
 		}
 	}
@@ -101,18 +101,8 @@ func (r *rollback) restore() error {
 	if first.err != nil {
 		return fmt.Errorf("take a snapshot of the empty machine: %w", first.err)
 	}
-	if err := recovering(func() error { return r.user.Restore(bytes.NewReader(first.snapshot)) }); err != nil {
+	if err := session.Recovering(func() error { return r.user.Restore(bytes.NewReader(first.snapshot)) }); err != nil {
 		return fmt.Errorf("restore the snapshot of the empty machine: %w", err)
 	}
 	return nil
-}
-
-// recovering converts a panic of the machine to an error.
-func recovering(call func() error) (err error) {
-	defer func() {
-		if p := recover(); p != nil {
-			err = fmt.Errorf("panic: %v", p)
-		}
-	}()
-	return call()
 }

@@ -34,7 +34,8 @@ func (n *Node) onCall(ctx context.Context, call []byte) []byte {
 	}
 	cluster, requests := requests[0], requests[1:]
 	if string(cluster.body) != n.cfg.ClusterID {
-		return encode(slices.Repeat([]message{failure(kindRetry, "the node at %s belongs to another cluster", n.cfg.Advertised)}, len(requests)))
+		refusal := failure(kindRetry, "the node at %s %s", n.cfg.Advertised, reasonOtherCluster)
+		return encode(slices.Repeat([]message{refusal}, len(requests)))
 	}
 	replication := time.Duration(core.TransitTime(int64(len(call)))) * time.Millisecond
 	ctx, cancel := context.WithTimeout(ctx, serveTimeout+replication)
@@ -209,7 +210,7 @@ func response(body []byte, err error) message {
 	case op.Code == core.InvalidRequest && errors.Is(err, ErrNoMajority):
 		return failure(kindNoMajority, "%s", strings.TrimPrefix(op.Reason, ErrNoMajority.Error()+": "))
 	case op.Code == core.NotLeaderOrFollower:
-		return failure(kindRetry, "there is no leader")
+		return failure(kindRetry, reasonNoLeader)
 	case op.Code == core.DuplicateVoter, op.Code == core.VoterNotFound:
 		// The voters have changed since serveChange read them, perhaps by an earlier attempt at the same change.
 		return failure(kindRetry, "%v", err)

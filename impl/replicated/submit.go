@@ -160,7 +160,7 @@ func (s *stream) endIfAbandoned(e *entry, trouble string) {
 	switch {
 	case e.ended || e.ctx.Err() == nil:
 	case e.batch == nil:
-		s.fail(e, e.ctx.Err(), cmp.Or(trouble, reasonNotProposed))
+		s.fail(e, e.ctx.Err(), cmp.Or(trouble, s.n.whyNotProposed()))
 	case !e.executed:
 		s.fail(e, e.ctx.Err(), cmp.Or(trouble, s.reason))
 	case s.n.acknowledge(e.applied):

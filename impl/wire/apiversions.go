@@ -2,6 +2,7 @@ package wire
 
 import (
 	"encoding/binary"
+	"hash/crc32"
 	"regexp"
 	"slices"
 
@@ -68,6 +69,9 @@ func (c *Codec) features(r *kmsg.ApiVersionsResponse) {
 	}
 	if c.Node != nil {
 		r.UnknownTags.Set(nodeTag, binary.BigEndian.AppendUint32(nil, uint32(*c.Node)))
+		if cluster := c.Cluster(); cluster != "" {
+			r.UnknownTags.Set(clusterTag, []byte(clusterChecksum(cluster)))
+		}
 	}
 	if offset < 0 {
 		return // the epoch is -1 by default, and the list is empty
@@ -91,6 +95,15 @@ func (c *Codec) features(r *kmsg.ApiVersionsResponse) {
 // the node, an int32. It identifies a bootstrap server before the caller sends it anything that a trace
 // must name.
 const nodeTag = 0x71756f // "quo"
+
+// clusterTag is another such field: a checksum of the node's cluster id, once it has one. The response precedes the login,
+// so it must not show the id itself.
+const clusterTag = 0x717571
+
+// clusterChecksum returns the four bytes of clusterTag.
+func clusterChecksum(id string) string {
+	return string(binary.BigEndian.AppendUint32(nil, crc32.ChecksumIEEE([]byte(id))))
+}
 
 // AppendApiVersionsRequest appends the frame of an ApiVersions request, the first on
 // every connection.
@@ -118,6 +131,20 @@ type Peer struct {
 	DescribesCluster bool
 	// Stage is the highest level of [StageFeature], or 0 if the node does not list it.
 	Stage int16
+
+	cluster string // the value of clusterTag, or ""
+}
+
+// MayBe reports whether the node can be the one with an id. Kafka reports no id, and a negative one stands for a
+// bootstrap server whose id is unknown.
+func (p Peer) MayBe(id core.ReplicaID) bool {
+	return p.Node == id || p.Node == core.NoReplica || id < 0
+}
+
+// MayBelongTo reports whether the node can belong to a cluster, whose id may be unknown. Kafka and releases up to 0.10 report
+// no cluster.
+func (p Peer) MayBelongTo(cluster string) bool {
+	return p.cluster == "" || cluster == "" || p.cluster == clusterChecksum(cluster)
 }
 
 // StageFeature is listed by a node that has no cluster yet, or may have none.
@@ -178,6 +205,11 @@ func (c *Codec) ReadPeer(frame []byte, h Header) (p Peer, code core.ErrorCode, e
 		}
 	}
 	p.Node, p.DescribesCluster = nodeOf(&r), DescribesCluster(&r)
+	r.UnknownTags.Each(func(tag uint32, value []byte) {
+		if tag == clusterTag {
+			p.cluster = string(value)
+		}
+	})
 	return p, core.None, nil
 }
 

@@ -17,7 +17,7 @@ import (
 //	                      emptied under a running node, which must not create a cluster (past.go).
 //	incarnation           Rises before a replica sends anything, and only once its log has passed the checks.
 //	.lock                 Is locked, with the directory itself, before any other file changes. Its content is never used.
-//	.mark                 Has a random text of the last process that has run a replica here (mark.go). No start depends on it.
+//	process-mark          Has a random text of the last process that has run a replica here (mark.go). No start depends on it.
 //	.formatting           Exists while kraftd start formats. Beside it, the files of formatting still count as empty.
 //	refused-founder       Keeps an only voter without records from leading (founder.go).
 //	joining               Exists until an embedded node has become a voter, so a removed node does not add itself again.

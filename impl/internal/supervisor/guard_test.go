@@ -170,13 +170,25 @@ func TestOwnDirectoryIsNoLateVolume(t *testing.T) {
 			time.Sleep(2 * time.Second)
 			require.NoError(t, c.Exchange(dataDir, volume))
 		},
+		"such a copy without its dot files": func(t *testing.T, c *simhost.Computer) {
+			require.NoError(t, simhost.Copy(c.Disk(), volume, c.Disk(), dataDir))
+			names, err := c.Disk().List(volume)
+			require.NoError(t, err)
+			for _, name := range names {
+				if name[0] == '.' {
+					require.NoError(t, c.Disk().Remove(path.Join(volume, name)))
+				}
+			}
+			time.Sleep(2 * time.Second)
+			require.NoError(t, c.Exchange(dataDir, volume))
+		},
 		"a deleted lock and meta.properties": func(t *testing.T, c *simhost.Computer) {
 			require.NoError(t, c.Disk().Remove(dataDir+"/.lock"))
 			require.NoError(t, c.Disk().Remove(path.Join(dataDir, metaprops.FileName)))
 		},
 		"a deleted lock and mark": func(t *testing.T, c *simhost.Computer) {
 			require.NoError(t, c.Disk().Remove(dataDir+"/.lock"))
-			require.NoError(t, c.Disk().Remove(dataDir+"/.mark"))
+			require.NoError(t, c.Disk().Remove(dataDir+"/process-mark"))
 		},
 		"a lock that a script has replaced": func(t *testing.T, c *simhost.Computer) {
 			require.NoError(t, fs.WriteFile(c.Disk(), dataDir+"/.lock", nil))

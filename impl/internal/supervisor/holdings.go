@@ -38,7 +38,8 @@ func hold(cfg *node.Config, dirs []string, vacate func()) *holdings {
 		h.dirs = append(h.dirs, path.Clean(dir))
 	}
 	if cfg.Listener != nil {
-		h.add(cmp.Or(cfg.Listen, node.DefaultListen), cfg.Listener)
+		// The caller's listener may be a part of a shared port, whose Close does not end Accept. So release does not wait for that.
+		go h.accept(h.add(cmp.Or(cfg.Listen, node.DefaultListen), cfg.Listener))
 	}
 	holding := *h.system
 	holding.Lock = h.lock
@@ -91,20 +92,22 @@ type accepted struct {
 func (h *holdings) add(addr string, l net.Listener) *socket {
 	s := &socket{Listener: l, addr: addr, accepted: make(chan accepted)}
 	h.sockets = append(h.sockets, s)
-	h.accepting.Go(func() {
-		for {
-			conn, err := l.Accept()
-			select {
-			case s.accepted <- accepted{conn, err}:
-			case <-h.released:
-				if err == nil {
-					conn.Close()
-				}
-				return
-			}
-		}
-	})
 	return s
+}
+
+// accept is the goroutine of a socket.
+func (h *holdings) accept(s *socket) {
+	for {
+		conn, err := s.Accept()
+		select {
+		case s.accepted <- accepted{conn, err}:
+		case <-h.released:
+			if err == nil {
+				conn.Close()
+			}
+			return
+		}
+	}
 }
 
 func (s *socket) lent() bool { return s.loan != nil && !s.loan.hasEnded() }
@@ -116,6 +119,7 @@ func (h *holdings) lend(addr string) (host.Listener, error) {
 		s = h.sockets[i]
 	} else if l, err := h.system.Listen(addr); err == nil {
 		s = h.add(addr, l)
+		h.accepting.Go(func() { h.accept(s) })
 	} else {
 		return nil, err
 	}

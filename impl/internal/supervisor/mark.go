@@ -5,10 +5,11 @@ import (
 	"path"
 
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/smallfile"
 )
 
 // MarkFile holds the mark of the last process that has run a replica in the directory.
-const MarkFile = ".mark"
+const MarkFile = smallfile.MarkFile
 
 // mark is a random text by which a process recognizes the copies of its directory. Each process replaces the mark that it
 // finds. So a directory with this process's mark has no record that the process has not seen, and a repair loses nothing.

@@ -38,10 +38,10 @@ func onHiddenCopy(t *testing.T, w *world, start program) *member {
 
 func TestVolumeWithTheSameIDs(t *testing.T) {
 	for name, missing := range map[string][]string{
-		"of this release":   nil,
-		"of 0.9":            {volume + "/.mark"},
-		"without its lock":  {volume + "/.lock"},
-		"without dot files": {volume + "/.mark", volume + "/.lock"},
+		"of this release":  nil,
+		"of 0.9":           {volume + "/process-mark"},
+		"without its lock": {volume + "/.lock"},
+		"without both":     {volume + "/process-mark", volume + "/.lock"},
 	} {
 		eachProgram(t, name, func(t *testing.T, w *world, start program) {
 			m := onHiddenCopy(t, w, start)
@@ -53,7 +53,7 @@ func TestVolumeWithTheSameIDs(t *testing.T) {
 
 // The directory stays the locked one, so its inode alone does not show the change.
 func TestFilesMovedIntoTheDirectory(t *testing.T) {
-	for _, missing := range []string{".lock", ".mark"} {
+	for _, missing := range []string{".lock", "process-mark"} {
 		eachProgram(t, "without "+missing, func(t *testing.T, w *world, start program) {
 			m := onHiddenCopy(t, w, start)
 			time.Sleep(time.Microsecond) // no timer of the node is due at this instant
@@ -73,7 +73,7 @@ func TestCopyFromBeforeAFormat(t *testing.T) {
 		form(t, w, startKraftd)
 		m := w.members[2]
 		copyDir(t, m, volume, dataDir)
-		emptyExcept(t, m, ".mark")
+		emptyExcept(t, m, "process-mark")
 		time.Sleep(30 * time.Second)
 		assertVote(t, w, m)
 		mountLate(t, m, dataDir)

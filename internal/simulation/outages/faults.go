@@ -125,6 +125,9 @@ const staleName = 5 * time.Second
 // moved is restarted for a pod. The old address is silent, and the name resolves to the new one after staleName.
 var moved = inTurn(stopped, func(_ *run, m *member) { m.Computer.Move(m.Name, staleName) }, pause(time.Second), started)
 
+// movedToUsedAddress gets the address that the node before it has given up, so that node's name leads to this one for a while.
+var movedToUsedAddress = inTurn(func(r *run, _ *member) { r.World.ReuseAddresses() }, moved)
+
 // rolling restarts the nodes one after the other, each some time after the one before is ready.
 func rolling(restart fault, pause time.Duration) func(*run) {
 	return func(r *run) {

@@ -43,6 +43,7 @@ var faultsOfLinks = []caption{
 	{"the leader's round trips take 600 ms", "*/3/near/leader-slow-links"},
 	{"a firewall forgets a follower's connections (times at that node)", "*/3/near/follower-connections-forgotten"},
 	{"new addresses, with a pause of 5 s after each node", "*/3/near/rolling-new-addresses-with-pauses"},
+	{"a rolling restart in which each node gets the address of the one before", "*/3/near/rolling-reused-addresses"},
 }
 
 var elections = []caption{

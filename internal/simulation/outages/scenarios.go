@@ -72,6 +72,7 @@ func (t *table) addFaultsOfNodes() {
 	t.add("*/*/*/rolling-restart", rolling(restarted, 0))
 	t.add("*/*/*/rolling-new-addresses", rolling(moved, 0))
 	t.add("*/3/near/rolling-new-addresses-with-pauses", rolling(moved, staleName))
+	t.add("*/3/near/rolling-reused-addresses", rolling(movedToUsedAddress, 0))
 }
 
 func (t *table) addGraphs() {

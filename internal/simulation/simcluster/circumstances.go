@@ -41,6 +41,10 @@ func (c *Cluster) drawCircumstances() {
 		c.Network.IdleLimit = 3 * c.Unit
 	}
 	c.restartsAtOnce = c.Has("restarts at once", 6)
+	c.reusesAddresses = c.Has("addresses are reused", 3)
+	if c.reusesAddresses {
+		c.World.ReuseAddresses()
+	}
 }
 
 // productionFaults returns the faults of the services around a cluster.
@@ -63,6 +67,7 @@ func (c *Cluster) productionFaults() []Action {
 		{Name: "proxy-restart", OneRunIn: 2, Allowed: func(*Node) bool { return c.Network.Proxy }, Do: func(r Random, n *Node) {
 			Incoming(simhost.Refuse)(n, min(r.UpTo(c.Unit/4), c.untilCalm()))
 		}},
+		c.rollingMove(),
 	}
 }
 

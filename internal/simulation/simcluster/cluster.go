@@ -135,15 +135,16 @@ type Cluster struct {
 	names   int
 	crashes []simhost.Crash // for the next processes that start
 
-	restartsAtOnce bool
-	setbacks       int      // see [situation]
-	step           *step    // or nil
-	traffic        *traffic // or nil
-	latencies      latencies
-	largeBytes     int                            // written so far
-	warnings       map[*simhost.Process][]warning // guarded by logMu
-	trial          *trial                         // set once a trial has done its damage
-	absent         []*Node                        // the static voters that a trial has given up
+	restartsAtOnce  bool
+	reusesAddresses bool
+	setbacks        int      // see [situation]
+	step            *step    // or nil
+	traffic         *traffic // or nil
+	latencies       latencies
+	largeBytes      int                            // written so far
+	warnings        map[*simhost.Process][]warning // guarded by logMu
+	trial           *trial                         // set once a trial has done its damage
+	absent          []*Node                        // the static voters that a trial has given up
 }
 
 // patience is the number of units after the last fault within which each wait for the cluster must end.

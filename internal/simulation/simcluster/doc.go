@@ -4,7 +4,8 @@
 // schedule, and then requires progress of every node. [RunScript] performs any other schedule, such as those of packages
 // starts, volumes and outages. Packages controllers and embedded drive kraftd and package replicated for all of them.
 //
-//	faults     faults.go; when a random run has them: actions.go, steps.go, ageing.go, circumstances.go, schedule.go
+//	faults     faults.go; when a random run has them: actions.go, steps.go, ageing.go, circumstances.go,
+//	           addresses.go, schedule.go
 //	clients    callers.go, traffic.go, rush.go
 //	checks     of every run: exits.go, warnings.go, resources.go; of random runs: availability.go, latency.go, minority.go
 //

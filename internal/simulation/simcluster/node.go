@@ -132,10 +132,13 @@ func (c *Cluster) AddUnsupervised(n *Node) *Node {
 	return n
 }
 
-// Retire ends a node's membership. Its address then either refuses connections or is silent.
+// Retire ends a node's membership. Its address then either refuses connections or is silent, or is reused.
 func (c *Cluster) Retire(r Random, n *Node) {
 	c.Nodes = n.Others()
 	n.Computer.PowerOff(Pick(r, 0, 24*time.Hour))
+	if c.reusesAddresses {
+		n.Computer.Remove()
+	}
 }
 
 // restartDelay is systemd's default for RestartSec.

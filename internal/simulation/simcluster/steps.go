@@ -3,6 +3,7 @@ package simcluster
 import (
 	"fmt"
 	"slices"
+	"time"
 )
 
 // The operator follows the manual, and finishes each change of the members before the next. Faults continue meanwhile.
@@ -28,9 +29,9 @@ func (c *Cluster) steps() []Action {
 		}},
 		{Name: "replace", Step: true, Allowed: removable, Do: c.replace},
 		{Name: "wipe", Step: true, Allowed: both(removable, c.survivesLossOf), Do: c.wipe},
-		{Name: "new-ip", Step: true, Do: func(r Random, n *Node) { c.move(r, n, n.Name) }},
+		{Name: "new-ip", Step: true, Do: func(r Random, n *Node) { c.move(n, n.Name, c.Outage(r)/2) }},
 		{Name: "move", Step: true, Allowed: dynamic, Do: func(r Random, n *Node) {
-			c.move(r, n, c.newName())
+			c.move(n, c.newName(), c.Outage(r)/2)
 			c.Await(n)
 		}},
 	}
@@ -68,10 +69,10 @@ func (c *Cluster) wipe(r Random, n *Node) {
 	c.Await(c.Add(&Node{ID: n.ID, Voter: n.Voter, Replaces: n.Voter, Name: n.Name}))
 }
 
-// move restarts a node at a new IP address.
-func (c *Cluster) move(r Random, n *Node, name string) {
+// move restarts a node at a new IP address, which its name gets after a delay.
+func (c *Cluster) move(n *Node, name string, delay time.Duration) {
 	n.Held = true
 	c.Stop(n)
-	n.Computer.Move(name, c.Outage(r)/2)
+	n.Computer.Move(name, delay)
 	n.Name, n.Held = name, false
 }

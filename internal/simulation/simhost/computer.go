@@ -87,30 +87,6 @@ func (w *World) NewComputer(name string) *Computer {
 	return c
 }
 
-// Move gives the computer a new IP address, and a name that may be its old one. The old address becomes silent. The
-// name resolves to the new address only after a delay, as with a cache.
-func (c *Computer) Move(name string, delay time.Duration) {
-	w := c.w
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	delete(w.computers, c.ip)
-	w.lastIP = w.lastIP.Next()
-	c.name, c.ip = name, w.lastIP
-	w.computers[c.ip] = c
-	if delay == 0 {
-		w.names[name] = c.ip
-		return
-	}
-	ip := c.ip
-	time.AfterFunc(delay, func() {
-		w.mu.Lock()
-		defer w.mu.Unlock()
-		if w.names[name].Less(ip) { // no later move has overtaken this one
-			w.names[name] = ip
-		}
-	})
-}
-
 // Disk returns the disk, without faults or delays. A power failure replaces it.
 func (c *Computer) Disk() fs.FS {
 	c.w.mu.Lock()

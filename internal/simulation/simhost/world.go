@@ -56,14 +56,20 @@ type World struct {
 	random    *rand.Rand
 	names     map[string]netip.Addr
 	computers map[netip.Addr]*Computer
-	lastIP    netip.Addr
+
+	// See addresses.go.
+	lastIP          netip.Addr
+	reusesAddresses bool
+	freeAddresses   []netip.Addr
+	moves           int
+	publishedMoves  map[string]int // by name, the latest move whose address it has
 }
 
 // NewWorld returns an empty world. The seed determines its delays, and what a power failure loses.
 func NewWorld(seed uint64, hardware Hardware) *World {
 	w := &World{
 		Shared: fs.NewDouble(), hardware: hardware, random: rand.New(rand.NewPCG(seed, 0)),
-		names: map[string]netip.Addr{}, computers: map[netip.Addr]*Computer{},
+		names: map[string]netip.Addr{}, computers: map[netip.Addr]*Computer{}, publishedMoves: map[string]int{},
 		lastIP: netip.MustParseAddr("192.0.2.0"), // reserved for documentation
 	}
 	w.Shared.Mkdir(SharedDir) // an empty disk without faults cannot fail

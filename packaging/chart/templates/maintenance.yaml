@@ -10,6 +10,9 @@ spec:
   {{- include "kraftd.pod" $ | nindent 2 }}
     - {name: data, persistentVolumeClaim: {claimName: data-{{ $controller }}}}
     - {name: backups, persistentVolumeClaim: {claimName: {{ quote .claim }}}}
+    {{- range $index, $claim := .otherClaims }}
+    - {name: claim-{{ $index }}, persistentVolumeClaim: {claimName: {{ quote $claim }}, readOnly: true}}
+    {{- end }}
   {{- with .machine }}
   # A volume is attached to one machine at a time.
   affinity:
@@ -29,5 +32,8 @@ spec:
       volumeMounts:
         - {name: data, mountPath: /var/lib/kraftd}
         - {name: backups, mountPath: /backups}
+        {{- range $index, $claim := .otherClaims }}
+        - {name: claim-{{ $index }}, mountPath: {{ print "/claims/" $claim | quote }}, readOnly: true}
+        {{- end }}
         {{- include "kraftd.mounts" $ | nindent 8 }}
 {{- end }}

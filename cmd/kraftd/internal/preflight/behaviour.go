@@ -1,8 +1,10 @@
 package preflight
 
 import (
+	"net"
 	"net/netip"
 
+	"github.com/quorate/quorate/impl/config"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/kafka/records"
 )
@@ -18,6 +20,7 @@ func (c *checker) behaviour() {
 	if c.config.IsSet("max.connections") {
 		c.differ("max.connections: at the limit, kraftd refuses new connections instead of closing an idle one")
 	}
+	c.wildcards()
 	if c.image == nil {
 		return
 	}
@@ -27,6 +30,18 @@ func (c *checker) behaviour() {
 	for r := range c.image.All() {
 		if quota, ok := r.(*records.ClientQuotaRecord); ok {
 			c.hostQuota(quota)
+		}
+	}
+}
+
+// wildcards reports where kraftd does not advertise the machine's name for a listener on all addresses, as Kafka does.
+func (c *checker) wildcards() {
+	for _, l := range c.config.Advertised {
+		host, _, _ := net.SplitHostPort(l.Addr)
+		isWildcard := host != "" && !config.Reachable(host)
+		if isWildcard && l.Name == c.config.ControllerListener().Name {
+			c.differ("listener %s is on %s and not in advertised.listeners: Kafka advertises the machine's name, but kraftd keeps "+
+				"the address that the voters have for it. To move this node or to add it as a voter, set advertised.listeners", l.Name, host)
 		}
 	}
 }

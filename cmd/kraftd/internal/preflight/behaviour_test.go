@@ -22,3 +22,24 @@ func TestNamesQuotasOfHostNames(t *testing.T) {
 	require.Contains(t, report, `"localhost"`)
 	require.NotContains(t, report, "127.0.0.1")
 }
+
+func TestNamesOnlyTheWildcardThatStays(t *testing.T) {
+	const wildcards = `
+node.id=1
+process.roles=controller
+log.dirs=/data
+controller.quorum.bootstrap.servers=n1:1
+controller.listener.names=A,B
+listener.security.protocol.map=A:PLAINTEXT,B:PLAINTEXT
+listeners=A://0.0.0.0:1,B://0.0.0.0:2
+`
+	differences := func(text string) string {
+		cfg, err := config.Parse("f", []byte(text))
+		require.NoError(t, err)
+		c := &checker{config: cfg}
+		c.wildcards()
+		return strings.Join(c.Differences, "\n")
+	}
+	require.Regexp(t, `^listener A is on 0.0.0.0[^\n]*$`, differences(wildcards))
+	require.Empty(t, differences(wildcards+"advertised.listeners=A://n1:1"))
+}

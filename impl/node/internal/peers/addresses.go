@@ -86,16 +86,21 @@ func (c *candidates) use(addr string) {
 
 // useNext moves on to the next distinct address, and from the last to the first.
 func (c *candidates) useNext() {
+	addrs := c.usable()
+	c.use(addrs[(slices.Index(addrs, c.inUse)+1)%len(addrs)])
+}
+
+// usable returns the distinct addresses that may take over, the most authoritative first.
+func (c *candidates) usable() (addrs []string) {
 	if c.list[0].source == configured {
-		return
+		return []string{c.inUse}
 	}
-	var addrs []string
 	for _, one := range c.list {
 		if !slices.Contains(addrs, one.addr) {
 			addrs = append(addrs, one.addr)
 		}
 	}
-	c.use(addrs[(slices.Index(addrs, c.inUse)+1)%len(addrs)])
+	return addrs
 }
 
 // of returns the entry of a replica, to which the caller must add a candidate if it is new. The caller holds mu.
@@ -117,6 +122,26 @@ func (b *AddressBook) of(id core.ReplicaID) *candidates {
 
 // Addr returns the host:port for the next request to a replica, or "".
 func (b *AddressBook) Addr(id core.ReplicaID) string { return b.target(id).addr }
+
+// Alternatives returns the addresses of a replica, except one that has failed.
+func (b *AddressBook) Alternatives(id core.ReplicaID, failed string) []string {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	c := b.replicas[id]
+	if c == nil {
+		return nil
+	}
+	return slices.DeleteFunc(c.usable(), func(addr string) bool { return addr == failed })
+}
+
+// Replace lets an alternative, at which the replica has identified itself, take over from an address that has failed.
+func (b *AddressBook) Replace(id core.ReplicaID, failed, verified string) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if c := b.replicas[id]; c != nil && c.inUse == failed && slices.Contains(c.usable(), verified) {
+		c.use(verified)
+	}
+}
 
 // target is what a connection is opened for. It changes if a replica keeps its name but gets another IP address, since an
 // idle connection to the old one may never be reset. The next request would then wait for its timeout.

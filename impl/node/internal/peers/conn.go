@@ -3,7 +3,6 @@ package peers
 import (
 	"context"
 	"errors"
-	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -289,20 +288,17 @@ func (c *Conn) refused(code core.ErrorCode) {
 
 var errNoAddress = errors.New("the peer's address is not known yet")
 
-// open connects, and verifies the peer's id.
+// open connects to the peer. Each request names the cluster, so a node of another refuses it, and both ends report that.
 func (c *Conn) open(timeout time.Duration) error {
 	if c.Addr == "" {
 		return errNoAddress
 	}
-	conn, code, err := c.pool.cfg.Dialer.Dial(c.ctx, c.Addr, timeout, c.client)
+	conn, code, err := c.pool.cfg.Dialer.DialNode(c.ctx, dial.Node{ID: c.Peer, Addr: c.Addr}, timeout, c.client)
 	switch {
 	case err != nil:
 		return err
 	case code != core.None:
 		return errors.New(dial.CodeName(code))
-	case conn.Peer.Node != core.NoReplica && c.Peer >= 0 && conn.Peer.Node != c.Peer:
-		conn.Close()
-		return fmt.Errorf("replica %d responds at %s", conn.Peer.Node, c.Addr)
 	}
 	c.conn = conn
 	c.established.Store(true)

@@ -59,6 +59,22 @@ func (m *Machine) applyOnDisk(offset int64, command []byte) (result []byte, err 
 	return result, err
 }
 
+// pauseForResult keeps the queries of a concurrent machine away from Result, as from any call but a command. The pause lasts
+// until the end of the batch. Otherwise each replayed command could wait for another query.
+func (m *Machine) pauseForResult() {
+	if m.besideQueries && !m.isReplaying {
+		m.isReplaying = true
+		<-m.gate.pause()
+	}
+}
+
+func (m *Machine) endPauseForResult() {
+	if m.isReplaying {
+		m.isReplaying = false
+		m.gate.resume()
+	}
+}
+
 // checkReplayed verifies, before a new command, that the log had a command at the machine's index.
 func (m *Machine) checkReplayed() error {
 	if index := m.Index(); m.last >= 0 && m.last < index {
@@ -75,7 +91,7 @@ func (m *Machine) Sync(keep int64) (index int64, err error) {
 	if m.broken.Load() {
 		return 0, errBroken
 	}
-	return m.Index(), m.disk.Sync(keep)
+	return m.Index(), Recovering(func() error { return m.disk.Sync(keep) })
 }
 
 // MayCheckpoint reports whether the index that a checkpoint needs is known. A snapshot does not record it, so it is
@@ -116,13 +132,24 @@ func (m *Machine) Complete(checkpoint func(yield func(record []byte) error) erro
 }
 
 // Export captures the state of the wrapped machine without the sessions, as Import needs it. It may overlap with any method.
+// A panic in either step becomes an error.
 func (m *Machine) Export() (index int64, write func(io.Writer) error, err error) {
 	defer m.exclude(inSnapshot)()
 	if m.broken.Load() {
 		return 0, nil, errBroken
 	}
-	write, err = m.user.Snapshot()
-	return m.Index(), write, err
+	var unprotected func(io.Writer) error
+	err = Recovering(func() (err error) {
+		unprotected, err = m.user.Snapshot()
+		return err
+	})
+	if err != nil {
+		return 0, nil, err
+	}
+	write = func(w io.Writer) error {
+		return Recovering(func() error { return unprotected(w) })
+	}
+	return m.Index(), write, nil
 }
 
 // Import replaces the state of a machine on disk by one that Export has captured at an index. records calls its

@@ -146,6 +146,7 @@ type Machine struct {
 	// besideQueries is set if the wrapped machine answers queries while it applies commands. They then pass gate, not guard.
 	besideQueries bool
 	gate          gate
+	isReplaying   bool // see pauseForResult; only the goroutine of the commands uses it
 	// digestMetQueries belongs to the goroutine that takes the digests.
 	digestMetQueries bool
 }
@@ -175,6 +176,12 @@ func (m *Machine) Apply(offset int64, record []byte) error {
 
 // execute executes a command, and returns its Outcome byte followed by its result.
 func (m *Machine) execute(offset int64, command []byte) (result []byte, err error) {
+	if isReplayed := m.disk != nil && offset <= m.Index(); isReplayed {
+		m.pauseForResult()
+		if !m.guard.inBatch {
+			defer m.endPauseForResult()
+		}
+	}
 	err = m.update(func() (err error) {
 		if m.disk != nil {
 			result, err = m.applyOnDisk(offset, bytes.Clone(command))
@@ -206,6 +213,7 @@ func (m *Machine) update(apply func() error) error {
 func (m *Machine) Together(apply func() error) error {
 	m.guard.inBatch = true
 	defer m.guard.endBatch()
+	defer m.endPauseForResult()
 	return apply()
 }
 

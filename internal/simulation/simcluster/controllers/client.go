@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/wire"
 	"github.com/quorate/quorate/internal/shared/client"
@@ -76,10 +77,14 @@ func (d *Driver) exchange(
 	if d.OnRequest != nil {
 		returned = d.OnRequest(addr, q)
 	}
+	id := core.NoReplica
+	if n := nodeAt(d.c, addr); n != nil {
+		id = core.ReplicaID(n.ID)
+	}
 	var sent time.Time
 	err = d.c.Call(0, func(context.Context) error {
 		if conn == nil {
-			conn, err = d.dialer.Dial(addr, deadline)
+			conn, err = d.dial(addr, id, deadline)
 			if err != nil {
 				return fmt.Errorf("%w: %s %w", errNotSent, addr, err)
 			}
@@ -95,6 +100,19 @@ func (d *Driver) exchange(
 	returned(response, err)
 	d.responseTime = time.Since(sent)
 	return conn, response, err
+}
+
+// dial connects to a node. A connection to another one would stay in the pool, under the address of the intended node.
+func (d *Driver) dial(addr string, id core.ReplicaID, deadline time.Time) (*client.Conn, error) {
+	conn, err := d.dialer.Dial(addr, deadline)
+	if err != nil {
+		return nil, err
+	}
+	if !conn.Peer.MayBe(id) || !conn.Peer.MayBelongTo(d.clusterID) {
+		conn.Close()
+		return nil, errors.New("leads to another node")
+	}
+	return conn, nil
 }
 
 func (d *Driver) closeIdle(to endpoint) {

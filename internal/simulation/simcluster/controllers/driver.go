@@ -37,6 +37,8 @@ type Driver struct {
 	// dialer connects from the computer of the clients, which has no faults.
 	dialer client.Dialer
 	idle   map[endpoint][]*client.Conn
+	// clusterID, unless it is empty, keeps the clients away from the nodes of other clusters.
+	clusterID string
 	// responseTime is that of the latest response. It excludes a new connection, whose login takes several round trips.
 	responseTime time.Duration
 	steadyWrites int

@@ -50,6 +50,7 @@ func (k *Program) Begin(c *simcluster.Cluster) []simcluster.Action {
 	k.OnServing, k.OnRequest = k.noteServing, k.noteRequest
 	k.formatted, k.mustFormat, k.brokers = map[*simcluster.Node]bool{}, map[*simcluster.Node]bool{}, map[*simcluster.Node]bool{}
 	c.Environ = []string{"CLUSTER_ID=" + differential.ClusterID}
+	k.clusterID = differential.ClusterID
 	k.silentUntil, k.newcomers = map[int32]time.Duration{}, map[*simcluster.Node]newcomer{}
 	k.decisions.begin(c)
 	k.history.c, k.topicNames = c, map[[16]byte]string{}

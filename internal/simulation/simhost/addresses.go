@@ -1,0 +1,75 @@
+package simhost
+
+import (
+	"net/netip"
+	"time"
+)
+
+// ReuseAddresses makes the network hand out the address that was given up last, as the pools of container networks do. An
+// outdated answer of a name server then leads to another computer, instead of to none.
+func (w *World) ReuseAddresses() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.reusesAddresses = true
+}
+
+// takeAddress returns an address that no computer has.
+func (w *World) takeAddress() netip.Addr {
+	if last := len(w.freeAddresses) - 1; last >= 0 {
+		ip := w.freeAddresses[last]
+		w.freeAddresses = w.freeAddresses[:last]
+		return ip
+	}
+	w.lastIP = w.lastIP.Next()
+	return w.lastIP
+}
+
+// freeAddress makes the computer's address silent, until another computer gets it.
+func (c *Computer) freeAddress() {
+	w := c.w
+	if w.computers[c.ip] != c {
+		return
+	}
+	delete(w.computers, c.ip)
+	if w.reusesAddresses {
+		w.freeAddresses = append(w.freeAddresses, c.ip)
+	}
+}
+
+// Move gives the computer another IP address, and a name that may be its old one. The name resolves to the new address only
+// after a delay, as with a cache.
+func (c *Computer) Move(name string, delay time.Duration) {
+	w := c.w
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	ip := w.takeAddress()
+	c.freeAddress()
+	c.name, c.ip = name, ip
+	w.computers[ip] = c
+	w.moves++
+	move := w.moves
+	if delay == 0 {
+		w.publish(name, ip, move)
+		return
+	}
+	time.AfterFunc(delay, func() {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.publish(name, ip, move)
+	})
+}
+
+// publish lets a name resolve to an address, unless a later move has overtaken this one.
+func (w *World) publish(name string, ip netip.Addr, move int) {
+	if move > w.publishedMoves[name] {
+		w.names[name] = ip
+		w.publishedMoves[name] = move
+	}
+}
+
+// Remove takes a computer without processes off the network for good.
+func (c *Computer) Remove() {
+	c.w.mu.Lock()
+	defer c.w.mu.Unlock()
+	c.freeAddress()
+}
