@@ -78,7 +78,7 @@ func printEvents(w io.Writer, result programs.Result) {
 
 func (p *programRuns) commandOf(job programs.Job, exact bool) string {
 	line := fmt.Sprintf("tracegen sim -programs %s -seeds %d -exact=%v", job.Program, job.Seed, exact)
-	for _, name := range []string{"damage", "ticks", "voters"} {
+	for _, name := range []string{"damage", "failing-calls", "ticks", "voters"} {
 		if p.flags.Changed(name) {
 			line += fmt.Sprintf(" -%s=%v", name, p.flags.Lookup(name).Value)
 		}

@@ -28,6 +28,7 @@ type simulation struct {
 	programs               string
 	exact, keepGoing       bool
 	damage, hostile        bool
+	failingCalls           bool
 	schedule               uint64
 	plain, noEvents, quiet bool
 	checking               checking
@@ -47,6 +48,7 @@ func (s *simulation) register(cmd *cobra.Command) {
 		flags.BoolVar(&s.hostile, "hostile", false, "add ageing machines, delays, large data and checks of resources (default: with -exact)")
 		flags.Uint64Var(&s.schedule, "schedule", 0, "keep a seed's faults, but delay other goroutines")
 		flags.BoolVar(&s.damage, "damage", false, "instead of other faults, damage the disks of one to three nodes")
+		flags.BoolVar(&s.failingCalls, "failing-calls", false, "also fail calls to the disk and the machine, once for each call stack")
 		flags.BoolVar(&s.keepGoing, "keep-going", false, "do not stop after five failed runs")
 	})
 	addGroup(cmd, "Cluster", func(flags *pflag.FlagSet) {
@@ -134,6 +136,9 @@ func (s *simulation) run(out string, stdout, stderr io.Writer) (int, error) {
 	}
 	if s.programs != "" {
 		return s.runPrograms(out, base, seeds, stdout, stderr)
+	}
+	if s.failingCalls {
+		return exitUsage, errors.New("-failing-calls needs -programs")
 	}
 	if s.exact || s.keepGoing || s.damage || s.hostile || s.schedule > 0 {
 		return exitUsage, errors.New("-damage, -exact, -hostile, -keep-going and -schedule need -programs")

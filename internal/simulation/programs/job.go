@@ -41,6 +41,8 @@ type Job struct {
 	Hostile bool
 	// Damage makes the run a damage trial.
 	Damage bool
+	// FailingCalls is that of [simcluster.Config].
+	FailingCalls bool
 	// Skip lists the numbers of the events to leave out.
 	Skip sim.Ranges
 	// Dir receives the log, the recordings, and the nodes' directories.

@@ -9,6 +9,7 @@ import (
 	"runtime"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/quorate/quorate/impl/fs"
@@ -33,6 +34,8 @@ type Config struct {
 	Script func()
 	// DamageTrial replaces all faults and steps by damage to the disks of one to three nodes.
 	DamageTrial bool
+	// FailingCalls lets a share of the calls to the disks and the machines fail once, beside the other faults.
+	FailingCalls bool
 	// Hostile adds ageing machines, delays of goroutines, large data, a lasting fault of a minority, and the checks of
 	// resources. It needs a Unit of at least two seconds, since nodes notice a failing disk no sooner.
 	Hostile bool
@@ -135,6 +138,7 @@ type Cluster struct {
 	names   int
 	crashes []simhost.Crash // for the next processes that start
 
+	failedCalls     atomic.Int64
 	restartsAtOnce  bool
 	reusesAddresses bool
 	setbacks        int      // see [situation]
@@ -181,6 +185,9 @@ func RunScript(cfg Config, serve func(*Node, *simhost.Process) error, script fun
 		c.Elapsed = time.Since(c.began)
 		time.Sleep(10 * time.Minute) // for the killed processes to return
 	})
+	if failed := c.failedCalls.Load(); failed > 0 {
+		c.Counts["action: a call of a disk fails"] = int(failed)
+	}
 	if leak != nil && c.Failure == nil {
 		c.Failure = &Failure{"leak", "goroutines outlive their nodes: " + leak.Error()}
 	}
@@ -203,6 +210,9 @@ func (c *Cluster) drawWorld() {
 	c.World = simhost.NewWorld(c.Seed, c.Hardware)
 	c.drawDelays()
 	c.drawCircumstances()
+	if c.FailingCalls {
+		c.failDiskCalls()
+	}
 }
 
 func (c *Cluster) run() {

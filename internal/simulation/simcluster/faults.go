@@ -141,3 +141,13 @@ func Unmount(n *Node, d time.Duration) {
 	exchange()
 	time.AfterFunc(d, func() { n.c.Locked(exchange) })
 }
+
+// failDiskCalls lets calls to the disks fail once. If all did in one run, its nodes would hardly get beyond their starts. The
+// seeds take three programs in turn, so 18 consecutive ones select each call stack once for each program.
+func (c *Cluster) failDiskCalls() {
+	const programs, share = 3, 6
+	c.World.FailDiskCalls(simhost.NewFailOnce(share, c.Seed/programs), c.Duration, func(verb, name, where string) {
+		c.failedCalls.Add(1)
+		c.Logf("%s %s fails: %s", verb, name, where)
+	})
+}

@@ -191,6 +191,7 @@ func (c *Cluster) Start(computer *simhost.Computer) *simhost.Process {
 // start is Start for a process that the schedule may interrupt.
 func (c *Cluster) start(computer *simhost.Computer) *simhost.Process {
 	p := c.Start(computer)
+	p.LetCallsFail()
 	if len(c.crashes) > 0 {
 		p.Schedule(c.crashes[0])
 		c.crashes = c.crashes[1:]

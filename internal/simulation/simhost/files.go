@@ -59,7 +59,12 @@ func (p *Process) useDisk(name string, how use, op func(*fs.Double) error) error
 	if how.growth > 0 && c.has(FullDisk) && how.growth > c.freeBytes() {
 		return &os.PathError{Op: how.verb, Path: name, Err: p.faultError(FullDisk, syscall.ENOSPC).continues(shortage)}
 	}
-	if how.changes && c.has(FailingDisk) && w.random.IntN(failingShare) == 0 {
+	failure := p.failsOnce(how.verb, name)
+	if failure != nil && !how.changes {
+		return &os.PathError{Op: how.verb, Path: name, Err: failure}
+	}
+	isFailingDisk := how.changes && c.has(FailingDisk) && w.random.IntN(failingShare) == 0
+	if failure != nil || isFailingDisk {
 		c.disk.Fail(failOrTear)
 		defer c.disk.Fail(nil)
 	}
@@ -217,7 +222,25 @@ func (f *file) WriteAt(b []byte, at int64) (n int, err error) {
 	return n, err
 }
 
-func (f *file) Size() (int64, error) { return f.inner.Size() }
+func (f *file) Size() (int64, error) {
+	if err := f.failsOnce("stat"); err != nil {
+		return 0, err
+	}
+	return f.inner.Size()
+}
+
+// failsOnce is the only fault of the calls that need not reach the device.
+func (f *file) failsOnce(verb string) error {
+	f.p.w.mu.Lock()
+	defer f.p.w.mu.Unlock()
+	if strings.HasPrefix(f.name, SharedDir) {
+		return nil
+	}
+	if err := f.p.failsOnce(verb, f.name); err != nil {
+		return &os.PathError{Op: verb, Path: f.name, Err: err}
+	}
+	return nil
+}
 
 func (f *file) Truncate(size int64) error {
 	return f.use(use{verb: "truncate", changes: true}, func() error { return f.inner.Truncate(size) })
@@ -236,10 +259,11 @@ func (f *file) Sync() error {
 
 func (f *file) Close() error {
 	f.closed.Store(true)
+	err := f.failsOnce("close") // which frees the descriptor all the same
 	f.p.w.mu.Lock()
 	defer f.p.w.mu.Unlock()
 	delete(f.p.files, f)
-	return nil
+	return err
 }
 
 // Exchange atomically and durably exchanges two directories of the same parent, and first creates any that is missing. To a

@@ -38,6 +38,10 @@ type Process struct {
 	flushedAgain string
 	undeleted    []string
 	lastShortage *FaultError
+
+	// See failonce.go.
+	callsMayFail bool
+	failedReads  []string
 }
 
 // Crash ends a process in the middle of its work.

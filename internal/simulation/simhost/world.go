@@ -56,6 +56,7 @@ type World struct {
 	random    *rand.Rand
 	names     map[string]netip.Addr
 	computers map[netip.Addr]*Computer
+	diskCalls diskCalls
 
 	// See addresses.go.
 	lastIP          netip.Addr

@@ -41,7 +41,6 @@ func (e *Program) actions() []simcluster.Action {
 	}
 	return append(faults, []simcluster.Action{
 		ofMachine("stall-machine", func(r simcluster.Random, m *machine) { m.stalledUntil = c.Now() + c.Outage(r) }),
-		ofMachine("fail-snapshot", func(r simcluster.Random, m *machine) { m.failSnapshot, m.failWrite = r.OneIn(2), true }),
 		ofMachine("overload", func(r simcluster.Random, m *machine) {
 			m.slowUntil = c.Now() + c.Outage(r)
 			for i := range burstSize {

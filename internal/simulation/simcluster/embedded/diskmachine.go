@@ -16,7 +16,7 @@ func (m diskMachine) ApplyAt(index int64, command []byte) ([]byte, error) {
 
 func (m diskMachine) Index() (index int64, err error) {
 	defer m.enter("Index")()
-	err = m.user(func() error {
+	err = m.storage(func() error {
 		index, err = m.db.disk.Index()
 		return err
 	})
@@ -25,7 +25,7 @@ func (m diskMachine) Index() (index int64, err error) {
 
 func (m diskMachine) Result(index int64) (result []byte, err error) {
 	defer m.enter("Result")()
-	err = m.user(func() error {
+	err = m.storage(func() error {
 		result, err = m.db.disk.Result(index)
 		result = slices.Clone(result)
 		return err
@@ -37,7 +37,7 @@ func (m diskMachine) Sync(keep int64) error {
 	defer m.enter("Sync")()
 	m.spend(2 * m.e.c.Hardware.Flush)
 	sync := func(db *database) error { return db.disk.Sync(keep) }
-	return m.user(func() error {
+	return m.storage(func() error {
 		m.db.record(sync)
 		m.db.durable = len(m.db.changes)
 		return sync(m.db)

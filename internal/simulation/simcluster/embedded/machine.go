@@ -37,10 +37,7 @@ var positionOnly = withNumber(positionOnlyID, nil)
 // probeEvery is the number of commands between checks that a snapshot is a copy.
 const probeEvery = 20
 
-var (
-	errKilled   = errors.New("the process was killed")
-	errInjected = errors.New("simtest: injected failure of a snapshot")
-)
+var errKilled = errors.New("the process was killed")
 
 // machine is what one process gives to its node in place of the workload's machine. It takes time, fails on demand, and
 // reports to the ledger.
@@ -57,8 +54,7 @@ type machine struct {
 
 	stalledUntil, slowUntil time.Duration
 	busyUntil               time.Duration // the end of its latest call
-	failSnapshot, failWrite bool
-	transactions            int // of a database
+	transactions            int           // of a database
 	// waitsForViews is set while a transaction does. isReused is set once Open has failed with this machine.
 	waitsForViews, isReused bool
 	// hung keeps the machine's calls from returning.
@@ -117,6 +113,14 @@ func (m *machine) locked(f func() error) (err error) {
 		}
 	})
 	return err
+}
+
+// storage is user for a method that can fail.
+func (m *machine) storage(f func() error) error {
+	if err := m.locked(m.storageFailure); err != nil {
+		return err
+	}
+	return m.user(f)
 }
 
 // user is locked for a function that only calls the workload's machine.
@@ -184,6 +188,11 @@ func (m *machine) applyAll(indexes []int64, numbered [][]byte) (results [][]byte
 		m.spendCostOf(ids[i], 0)
 	}
 	err = m.locked(func() error {
+		if db.disk != nil { // Apply cannot fail
+			if err := m.storageFailure(); err != nil {
+				return err
+			}
+		}
 		var write func(io.Writer) error
 		before := db.position
 		m.keep(numbered)
@@ -280,20 +289,10 @@ func (m *machine) StateDigest() (hash uint64, size int64) {
 	return hash, size
 }
 
-// inject returns an error if a failure is due.
-func (m *machine) inject(due *bool) error {
-	if !*due {
-		return nil
-	}
-	*due = false
-	m.e.SnapshotErrors++
-	return errInjected
-}
-
 func (m *machine) Snapshot() (forNode func(io.Writer) error, err error) {
 	defer m.enter("Snapshot")()
 	err = m.locked(func() (err error) {
-		if err := m.inject(&m.failSnapshot); err != nil {
+		if err := m.snapshotFailure(); err != nil {
 			return err
 		}
 		var write func(io.Writer) error
@@ -310,9 +309,15 @@ func (m *machine) Snapshot() (forNode func(io.Writer) error, err error) {
 func (m *machine) writeSnapshot(w io.Writer, position int64, write func(io.Writer) error) (err error) {
 	m.spend(m.e.copyTime)
 	state := bytes.NewBuffer(withNumber(position, m.e.padding))
+	var injected error
 	m.e.c.Locked(func() { // also in a dead process, so that a machine which lives on releases its view
-		m.e.invoke(func() { err = errors.Join(write(state), m.inject(&m.failWrite)) })
+		m.e.invoke(func() { err = write(state) })
+		injected = m.snapshotFailure()
 	})
+	if injected != nil {
+		m.spoil(w)
+		return injected
+	}
 	_, unwritten := state.WriteTo(w)
 	return errors.Join(err, unwritten)
 }
@@ -321,6 +326,12 @@ func (m *machine) Restore(r io.Reader) error {
 	defer m.enter("Restore")()
 	numbered, err := io.ReadAll(r)
 	if err != nil {
+		return err
+	}
+	if bytes.Contains(numbered, []byte(spoiledWord)) {
+		m.e.c.Locked(func() { m.breaks("restores a snapshot that a machine had failed to write") })
+	}
+	if err := m.locked(m.storageFailure); err != nil {
 		return err
 	}
 	position, padded := splitNumber(numbered)

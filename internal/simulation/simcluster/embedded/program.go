@@ -63,8 +63,9 @@ type Program struct {
 	allSlow  bool // every machine is slow
 	states   states
 	views    heldViews
-	backup   *source // the latest of this era
-	busy     int     // clients that have not finished
+	failOnce *simhost.FailOnce // for the calls of the machines, or nil
+	backup   *source           // the latest of this era
+	busy     int               // clients that have not finished
 
 	openTimeout                time.Duration // 0: none
 	copyTime                   time.Duration // the longest Snapshot or Restore
@@ -85,6 +86,7 @@ const attemptUnits, openUnits = 3, 60
 // Begin implements [simcluster.Program].
 func (e *Program) Begin(c *simcluster.Cluster) []simcluster.Action {
 	e.Attach(c)
+	e.failOnce = simhost.NewFailOnce(1, c.Seed) // a machine has few stacks, so each run takes them all
 	r := e.random
 	e.LogBytes = simcluster.Pick[int64](r, tinySegment, 4<<10, 1<<20)
 	if c.DamageTrial && r.OneIn(3) { // a log without a snapshot can lose the records that added the voters
@@ -127,6 +129,8 @@ func (e *Program) Serve(n *simcluster.Node, p *simhost.Process) error {
 		return simcluster.Excused{Name: "open-timed-out", Err: err}
 	case simcluster.CausedBy(err, simcluster.Equals(node.ErrMachineBusy)):
 		return simcluster.Excused{Name: "machine-busy-at-close", Err: err}
+	case simcluster.CausedBy(err, simcluster.Equals(errStorage)):
+		return simcluster.Excused{Name: "machine-error", Err: err}
 	case simcluster.CausedBy(err, simcluster.Is[*replicated.IDTakenError]):
 		return simcluster.Excused{Name: "lost-disk-not-yet-removed", Err: err}
 	}
