@@ -132,10 +132,13 @@ func (c *Cluster) AddUnsupervised(n *Node) *Node {
 	return n
 }
 
-// Retire ends a node's membership. Its address then either refuses connections or is silent.
+// Retire ends a node's membership. Its address then either refuses connections or is silent, or is reused.
 func (c *Cluster) Retire(r Random, n *Node) {
 	c.Nodes = n.Others()
 	n.Computer.PowerOff(Pick(r, 0, 24*time.Hour))
+	if c.reusesAddresses {
+		n.Computer.Remove()
+	}
 }
 
 // restartDelay is systemd's default for RestartSec.
@@ -188,6 +191,7 @@ func (c *Cluster) Start(computer *simhost.Computer) *simhost.Process {
 // start is Start for a process that the schedule may interrupt.
 func (c *Cluster) start(computer *simhost.Computer) *simhost.Process {
 	p := c.Start(computer)
+	p.LetCallsFail()
 	if len(c.crashes) > 0 {
 		p.Schedule(c.crashes[0])
 		c.crashes = c.crashes[1:]
