@@ -44,8 +44,12 @@ covered: ## Check that prove -refine runs every branch of spec/kraft, or that a 
 	TESTLEVEL=merge go test -count=1 -v -run TestCoverage ./internal/proof/kraftproof
 
 # The steps are those of check-impl. Those that STEPS does not match keep their last result.
+# Without STEPS, it also lists the known bugs that would change no step of the core's walk.
 reach: ## Measure what the judged runs of make check reach, and list what is missing (STEPS=pattern repeats only some)
 	go run ./bench/reach -steps $(call quoted,$(STEPS))
+ifndef STEPS
+	cd traces/modelbased && TESTLEVEL=merge go test -vet=off -short -run TestWalk -bugs
+endif
 
 five: ## Validate one real run covering election, commit, bootstrap, snapshot and cluster-id discovery
 	go test -count=1 -v -run TestFiveConcerns ./cmd/kraftd/scenarios

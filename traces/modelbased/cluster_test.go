@@ -21,6 +21,9 @@ const (
 // partBytes is the size in bytes of one snapshot part of the specification.
 const partBytes = 1
 
+// batchLimit is the most records and bytes of a batch. The models write one record of one byte.
+const batchLimit = 3
+
 // replica is a core, or a test's substitute for one.
 type replica interface {
 	Step(now core.Ticks, in *core.Input, out *core.Effects)
@@ -70,18 +73,24 @@ type member struct {
 	// life counts process starts. gen counts role changes; each one discards the pending requests.
 	life, gen int
 	was       core.State
-	// appends maps each client with a pending append to the record's offset. read is the lower bound for the
-	// pending read. client is a counter.
+	// appends maps each client with a pending append to the record's offset. read is the offset of the read that was
+	// served last. client is a counter, and queued is the client whose record awaits its batch, or 0.
 	appends map[core.ClientID]core.Offset
 	read    core.Offset
 	client  core.ClientID
+	queued  core.ClientID
 	// heartbeats is the number of heartbeat intervals left before the leader resigns.
 	heartbeats int
 	// held holds the requests that the core has sent but the graph has not, by receiver.
 	held [kraft.MaxReplicas]*wire
-	// waits holds the correlation id of the latest request to each replica, or 0.
+	// waits holds the correlation id of the request to each replica whose response is due next, or 0. later holds those of the
+	// pipelined requests behind it.
 	waits [kraft.MaxReplicas]int32
+	later [kraft.MaxReplicas][]int32
+	// asked holds the latest request to each replica.
+	asked [kraft.MaxReplicas]*wire
 	out   *core.Effects
+	timer timer
 }
 
 // wire is a message in flight.
@@ -92,8 +101,10 @@ type wire struct {
 	conn             core.ConnID
 	correlation      int32
 	message          core.Message
-	request          kraft.Msg // the request that this message is or answers
-	records          kraft.Log // the records of a response
+	request          kraft.Msg        // the request that this message is or answers
+	addressee        core.DirectoryID // the directory that the request names, if any
+	records          kraft.Log        // the records of a response
+	rejoined         rejoins          // in the log that they come from
 	parked           bool
 }
 
@@ -113,7 +124,8 @@ func newCluster(g *modelbased.Graph, wrap func(replica) replica, seen *coverage,
 	m := g.Model
 	c := &cluster{g: g, wrap: wrap, hit: hit, coverage: seen}
 	c.ctx = kraft.Ctx{
-		Rules: cleanRules, Voters: m.VoterSet(), Dynamic: m.Dynamic(), Directories: m.Dynamic(), BeginsStatic: m.BeginsStatic, Trial: &seen.guards,
+		Rules: cleanRules, Voters: m.VoterSet(), Dynamic: m.Dynamic(), Directories: m.Dynamic(), BeginsStatic: m.BeginsStatic,
+		Rejoins: m.Rejoins, Trial: &seen.guards,
 	}
 	if m.PreVote != 0 {
 		c.ctx.Old = kraft.All(m.Voters+m.Observers) &^ m.PreVote
@@ -144,15 +156,21 @@ func (c *cluster) boot(n *member) error {
 	if err != nil {
 		return err
 	}
+	n.timer.restart(kraft.ActionRestart)
+	if err := c.compareTimer(n); err != nil {
+		return err
+	}
 	return c.continueStep(n, list, []*member{n})
 }
 
-func (c *cluster) restart(n *member) ([]action, error) {
+// config returns the configuration of a member's next process.
+func (c *cluster) config(n *member) core.Config {
 	m := c.g.Model
 	cfg := core.Config{
 		ID: core.ReplicaID(n.id), PreVote: m.PreVote.Has(n.id), Trace: true,
 		ElectionTimeout: longTimeout, FetchTimeout: longTimeout, RequestTimeout: never, RetryBackoff: 1,
 		MaxFetchWait: longTimeout / 2, MaxSnapshotBytes: 100, ElectionBackoffMax: longTimeout, Seed: uint64(n.id) + uint64(n.life)<<8,
+		MaxBatchRecords: batchLimit, MaxBatchBytes: batchLimit,
 	}
 	for i := range c.g.Size() {
 		id := core.ReplicaID(i + 1)
@@ -163,16 +181,33 @@ func (c *cluster) restart(n *member) ([]action, error) {
 			cfg.Bootstrap = append(cfg.Bootstrap, id)
 		}
 	}
-	disk := core.DiskState{
+	if m.Dynamic() {
+		cfg.Directory = directory(n.id, n.spec.NewDirectory)
+	}
+	if m.Queue {
+		cfg.AppendLinger = linger
+	}
+	if m.OverlapReads {
+		cfg.FetchWindow = 2
+	}
+	return cfg
+}
+
+// diskState returns what a member's next process finds on its disk.
+func (c *cluster) diskState(n *member) core.DiskState {
+	return core.DiskState{
 		Election: n.stored, HasElection: n.found, LogEnd: core.Offset(n.log.End()), LogStart: n.logStart, Snapshots: n.snapshots,
 		Floor: n.floor, VoterSets: c.voterSets(n), Epochs: epochStarts(&n.log, n.logStart),
 	}
-	if m.Dynamic() {
-		cfg.Directory = voter(n.id).Key.Directory
-	}
+}
+
+func (c *cluster) restart(n *member) ([]action, error) {
+	cfg, disk := c.config(n), c.diskState(n)
 	n.flush, n.verify, n.received = nil, nil, kraft.Log{}
 	n.appends = map[core.ClientID]core.Offset{}
 	n.held, n.waits = [kraft.MaxReplicas]*wire{}, [kraft.MaxReplicas]int32{}
+	n.later, n.queued = [kraft.MaxReplicas][]int32{}, 0
+	n.timer = timer{}
 	n.life++
 	r, err := core.New(cfg, disk, n.now, n.out)
 	if err != nil {
@@ -241,7 +276,7 @@ func (c *cluster) carryOut(n *member, incoming *wire) []action {
 			sent := *op
 			acts[len(acts)-1].send = &sent
 			if op.Kind == core.OpSendRequest {
-				n.waits[op.Peer-1] = op.Correlation
+				n.await(op)
 			}
 		case core.OpComplete:
 			if len(acts) == 0 {
@@ -266,6 +301,16 @@ func (c *cluster) carryOut(n *member, incoming *wire) []action {
 		}
 	}
 	return acts
+}
+
+// await notes a request that the core has sent.
+func (n *member) await(request *core.Op) {
+	dst := request.Peer - 1
+	if request.Message.Pipelined {
+		n.later[dst] = append(n.later[dst], request.Correlation)
+	} else {
+		n.waits[dst], n.later[dst] = request.Correlation, nil
+	}
 }
 
 // verify validates one action of a core against the specification: it must be enabled, and produce the core's
@@ -299,6 +344,10 @@ func (n *member) completed(client core.ClientID, r core.Result) error {
 		}
 		return nil
 	}
+	if client == n.queued && r.Error != core.None {
+		n.queued = 0 // its record was never written
+		return nil
+	}
 	offset, ok := n.appends[client]
 	delete(n.appends, client)
 	switch {
@@ -316,6 +365,9 @@ func (n *member) completed(client core.ClientID, r core.Result) error {
 
 // answeredAll checks that every client whose result is decided has received it.
 func (n *member) answeredAll() error {
+	if n.queued != 0 && n.spec.Role != kraft.Leader {
+		return fmt.Errorf("%v: an append is still queued as %s", n.id, n.spec.Role)
+	}
 	for _, offset := range n.appends {
 		if n.spec.Role != kraft.Leader || core.Offset(n.spec.HighWatermark) > offset {
 			return fmt.Errorf("%v: an append at offset %d is not answered: %s, high watermark %d", n.id, offset, n.spec.Role, n.spec.HighWatermark)
@@ -347,6 +399,13 @@ func (c *cluster) act(n *member, a action, incoming *wire, args kraft.Args) erro
 	case id == kraft.ActionAppend:
 		args = kraft.Args{Count: a.event.Args.Count}
 		n.appends[n.client] = core.Offset(n.spec.Log.End())
+		n.queued = 0
+	case id == kraft.ActionResign:
+		args = kraft.Args{Count: a.event.Args.Count} // the epochs that it skips
+	case id == kraft.ActionStartRead:
+		args = kraft.Args{Overlap: c.g.Model.OverlapReads}
+	case id == kraft.ActionServeRead:
+		n.read = core.Offset(n.spec.ReadOffset)
 	case id == kraft.ActionTakeSnapshot, id == kraft.ActionAdvanceLogStart:
 		args = kraft.Args{Count: a.event.Args.Snapshot.End}
 	}
@@ -354,18 +413,26 @@ func (c *cluster) act(n *member, a action, incoming *wire, args kraft.Args) erro
 		return nil // the driver finds that the request cannot be sent; see tooOld
 	}
 	next := n.spec
-	if !c.ctx.Take(id, &next, m, args, &c.out) {
+	if !c.specify(n, id, &next, m, args) {
 		return fmt.Errorf("%v takes %s, which the specification does not let it, as %s", n.id, id, text(&n.spec))
 	}
 	n.spec = next
 	c.coverage.goals.First |= c.ctx.Reached
-	if id == kraft.ActionStartRead {
-		n.read = core.Offset(next.ReadOffset)
-	}
 	if d := differ(&next, &a.event.State); d != "" {
 		return fmt.Errorf("%v after %s: %s", n.id, id, d)
 	}
 	return c.sent(n, a, incoming)
+}
+
+// specify takes an action of the specification that a member's core has taken, from the replica r. It reports whether the
+// action is enabled.
+func (c *cluster) specify(n *member, a kraft.ActionID, r *kraft.Replica, m *kraft.Msg, args kraft.Args) bool {
+	c.tryBugs(n, a, m, args)
+	if !c.ctx.Take(a, r, m, args, &c.out) {
+		return false
+	}
+	n.timer.apply(&c.ctx, a, r, m)
+	return true
 }
 
 // sent compares the messages of an action with the specification's. Requests are held back; responses are
@@ -386,7 +453,7 @@ func (c *cluster) sent(n *member, a action, incoming *wire) error {
 		return fmt.Errorf("%v: %s sends %s\nspecification: %s\ncode:          %+v", n.id, a.event.Action, d, want[0].String(), a.send.Message)
 	}
 	if !w.msg.Response {
-		n.held[w.acceptor-1] = w
+		n.held[w.acceptor-1], n.asked[w.acceptor-1] = w, w
 	} else if incoming != nil {
 		if incoming.parked {
 			c.remove(incoming)
@@ -402,12 +469,12 @@ func (c *cluster) wire(n *member, op *core.Op, incoming *wire, want *kraft.Msg) 
 		c.conn++
 		return &wire{
 			msg: *want, request: *want, opener: n.id, acceptor: kraft.ID(op.Peer), life: n.life,
-			conn: c.conn, correlation: op.Correlation, message: op.Message, gen: n.gen,
+			conn: c.conn, correlation: op.Correlation, message: op.Message, gen: n.gen, addressee: op.Message.To.Directory,
 		}
 	}
 	w := *incoming
 	w.msg, w.message, w.parked = *want, op.Message, false
-	w.records = kraft.Log{}
+	w.records, w.rejoined = kraft.Log{}, c.rejoinsIn(&n.log)
 	if op.Message.Kind == core.FetchSnapshot && op.MaxBytes > 0 {
 		w.message.Chunk = make([]byte, op.MaxBytes)
 		w.records = n.log.Slice(0, kraft.Offset(op.Message.SnapshotID.End))
@@ -430,7 +497,8 @@ func batches(w *wire) ([]core.BatchInfo, []byte) {
 	for _, r := range w.records.Runs() {
 		for range r.Count {
 			list = append(list, core.BatchInfo{
-				Base: at, End: at + 1, Epoch: core.Epoch(r.Epoch), Control: r.Kind != kraft.Data, Controls: controlsOf(r), Count: 1, Size: 1,
+				Base: at, End: at + 1, Epoch: core.Epoch(r.Epoch), Control: r.Kind != kraft.Data, Count: 1, Size: 1,
+				Controls: controlsOf(r, w.rejoined.below(kraft.Offset(at+1))),
 			})
 			at++
 		}
@@ -449,6 +517,9 @@ func (c *cluster) compare(n *member) error {
 	}
 	if d := c.differences(n); len(d) > 0 {
 		return fmt.Errorf("%v: %s", n.id, strings.Join(d, "; "))
+	}
+	if mustResign(&c.ctx, r) {
+		return fmt.Errorf("%v keeps leading, although its removal is committed", n.id)
 	}
 	return n.answeredAll()
 }

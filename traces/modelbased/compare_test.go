@@ -142,7 +142,11 @@ func differMessages(m *kraft.Msg, w *wire) string {
 		return strings.Join(d, "; ")
 	}
 	is(&d, "leader", id(m.Leader), e.Leader)
-	is(&d, "error", errorCodes[m.Error], e.Error)
+	code := errorCodes[m.Error]
+	if code == core.None && w.isForFormerDirectory(m) {
+		code = core.InvalidVoterKey // the specification has no code for this refusal
+	}
+	is(&d, "error", code, e.Error)
 	is(&d, "granted", m.Granted, e.Granted)
 	if m.Kind == kraft.Fetch {
 		is(&d, "high watermark", core.Offset(m.HighWatermark), e.HighWatermark)
@@ -161,6 +165,11 @@ func differMessages(m *kraft.Msg, w *wire) string {
 		is(&d, "size", m.Size*partBytes, e.Size)
 	}
 	return strings.Join(d, "; ")
+}
+
+// isForFormerDirectory reports whether a response answers a request that names a directory which its receiver has lost.
+func (w *wire) isForFormerDirectory(response *kraft.Msg) bool {
+	return w.addressee != core.DirectoryID{} && w.addressee != directory(w.acceptor, response.NewDirectory)
 }
 
 func receiver(w *wire, response bool) kraft.ID {

@@ -23,6 +23,17 @@ type coverage struct {
 	goals   contract.PropSet
 	// partialFetches counts the responses with some, but not all, of the leader's following records.
 	partialFetches int
+	// fullTimers and otherTimers mark the actions that have restarted a timer with its full length, and with one of the failover.
+	fullTimers, otherTimers [kraft.NumActions]bool
+	// misled has the situations in which a core has been given wrong input, and wrongInputs counts each of those.
+	misled      map[situation]bool
+	wrongInputs map[string]int
+	// bugs is nil unless the walk measures which known bugs it would show.
+	bugs *bugTrials
+}
+
+func newCoverage() *coverage {
+	return &coverage{misled: map[situation]bool{}, wrongInputs: map[string]int{}}
 }
 
 // provoke gives each core, once for each of its states, a cause for every action that the specification forbids there.
@@ -61,7 +72,7 @@ func (c *cluster) argsOf(n *member, a kraft.ActionID) (list []kraft.Args) {
 		}
 	case kraft.ActionBecomeLeader, kraft.ActionAppendLeaderChange, kraft.ActionServeRead, kraft.ActionInstallSnapshot, kraft.ActionAppend,
 		kraft.ActionStartRead, kraft.ActionResign, kraft.ActionUpgradeKRaftVersion, kraft.ActionFlush, kraft.ActionAbandonSnapshot:
-		list = []kraft.Args{{Records: 1, UpTo: n.spec.Log.End()}}
+		list = []kraft.Args{{Records: 1, UpTo: n.spec.Log.End(), Overlap: c.g.Model.OverlapReads}}
 	}
 	return list
 }
@@ -86,6 +97,7 @@ func (c *cluster) provokeOne(n *member, a kraft.ActionID, args kraft.Args) (err 
 	if guard == kraft.NoGuard {
 		return nil
 	}
+	c.tryBugs(n, a, nil, args)
 	request := core.Input{Client: changeClient, Records: [][]byte{{1}}, Size: partBytes}
 	request.SnapshotID = core.SnapshotID{End: core.Offset(args.SnapshotEnd), Epoch: core.Epoch(n.spec.PositionAt(args.SnapshotEnd).Epoch)}
 	if kind, ok := inputs[a]; ok {
@@ -112,7 +124,10 @@ func (c *cluster) provokeTimers(n *member) error {
 		kraft.ActionBecomeProspective, kraft.ActionBecomeCandidate, kraft.ActionAbandonPreVote, kraft.ActionLeaveResigned,
 		kraft.ActionCheckQuorumResign,
 	} {
-		c.coverage.refused[a][c.forbids(n.spec, a, kraft.Args{})] = true
+		if guard := c.forbids(n.spec, a, kraft.Args{}); guard != kraft.NoGuard {
+			c.coverage.refused[a][guard] = true
+			c.tryBugs(n, a, nil, kraft.Args{})
+		}
 	}
 	n.now += 4 * longTimeout
 	_, _, err := c.input(n, core.Input{Kind: core.InputTick}, nil, kraft.Args{})
@@ -161,11 +176,6 @@ func (v *coverage) checkGuards(t *testing.T) {
 	}
 }
 
-// otherGoals has the goals that these walks do not reach, with the reason.
-var otherGoals = map[string]string{
-	"SnapshotInstalledOverLaterEpoch": "it needs three leaders, as in the large model snapshot-diverged",
-}
-
 // unreachable is a goal that no correct core can reach: a follower that receives a snapshot sends no fetch.
 const unreachable = "TransferReplaced"
 
@@ -186,7 +196,7 @@ func (v *coverage) checkGoals(t *testing.T) {
 		} else {
 			fmt.Printf("goal missed: %s: %s\n", p.Name, p.Doc)
 		}
-		assert.True(t, v.goals.Has(i) || otherGoals[p.Name] != "", "%s was not reached", p.Name)
+		assert.True(t, v.goals.Has(i), "%s was not reached", p.Name)
 	}
 	var scores []string
 	for _, subject := range []kraft.Concern{kraft.OfElection, kraft.OfCommit, kraft.OfSnapshot} {

@@ -28,7 +28,7 @@ func TestEveryFieldIsCompared(t *testing.T) {
 	model := exchanges("fields", kraft.Model{Voters: 2, Observers: 1, Reads: 1, Snapshots: 1}, kraft.JustA)
 	g, err := modelbased.Explore(&model, 100_000)
 	require.NoError(t, err)
-	w := newWalk(g, nil, new(coverage))
+	w := newWalk(g, nil, newCoverage())
 	require.NoError(t, w.all())
 
 	noticed, tried := map[string]bool{}, map[kraft.Replica]bool{}

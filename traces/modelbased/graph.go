@@ -75,6 +75,7 @@ type Graph struct {
 	taken      map[[2]int32][]Step // by replica and message
 	deliveries map[int32][]delivery
 	limit      int
+	allows     func(*kraft.Replica) bool
 }
 
 type delivery struct {
@@ -83,9 +84,13 @@ type delivery struct {
 }
 
 // Explore builds the state graph of a model. It returns an error if the model has more than limit states.
-func Explore(m *kraft.Model, limit int) (*Graph, error) {
+func Explore(m *kraft.Model, limit int) (*Graph, error) { return ExploreWithin(m, limit, nil) }
+
+// ExploreWithin is like [Explore], but omits the steps that lead a replica to a state which allows rejects. That makes the way to a
+// rare situation affordable. If allows is nil, no step is omitted.
+func ExploreWithin(m *kraft.Model, limit int, allows func(*kraft.Replica) bool) (*Graph, error) {
 	g := &Graph{
-		Model: m, sys: kraft.NewSystem(m, kraft.Variant{}), limit: limit,
+		Model: m, sys: kraft.NewSystem(m, kraft.Variant{}), limit: limit, allows: allows,
 		names: map[State]int32{}, ids: map[kraft.Replica]int32{}, mids: map[kraft.Msg]int32{}, gids: map[kraft.Ghost]int32{},
 		local: map[[2]int32][]Step{}, taken: map[[2]int32][]Step{}, deliveries: map[int32][]delivery{},
 	}
@@ -229,6 +234,9 @@ func (g *Graph) keep(out *contract.Steps[kraft.Replica, kraft.Msg]) []Step {
 	list := []Step{}
 	for i := range out.List {
 		e := &out.List[i]
+		if g.allows != nil && !g.allows(&e.Next) {
+			continue
+		}
 		s := Step{
 			Action: kraft.ActionID(e.Instance.Action), Args: kraft.UnpackArgs(e.Instance),
 			Next: number(g.ids, &g.Replicas, e.Next), Keep: e.Keep, observe: e.Observe,

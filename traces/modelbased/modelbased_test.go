@@ -93,6 +93,46 @@ var small = []walked{
 		Name: "transfer-overtaken", Voters: 1, Observers: 1, Epochs: 2, Snapshots: 1, Parts: 2, Resigns: 1, InFlight: 1, MergeFlush: true,
 		Immediate: kraft.Kinds(kraft.Fetch),
 	}, 640},
+	{exchanges("leader-leaves", kraft.Model{Voters: 3, Removes: 1, Reads: 1, Changing: kraft.JustA}, kraft.JustA), 3510},
+	{exchanges("remove-resign", kraft.Model{Voters: 3, Removes: 1, Resigns: 1, Changing: kraft.JustB}, kraft.JustA), 2960},
+	{exchanges("to-dynamic-three", kraft.Model{Voters: 3, Removes: 1, Changing: kraft.JustB, BeginsStatic: true}, kraft.JustA), 3450},
+	{exchanges("floor-crash", kraft.Model{Voters: 2, Losses: 1, Crashes: 1, Damaged: kraft.JustB}, kraft.JustA), 370},
+	{exchanges("floor-founder", kraft.Model{Voters: 1, Observers: 1, Adds: 1, Losses: 1, Damaged: kraft.JustA}, kraft.JustA), 120},
+	{exchanges("add-pre-votes", kraft.Model{Voters: 2, Observers: 1, PreVote: kraft.All(3), Adds: 1}, kraft.JustA), 2440},
+	{exchanges("rejoin", kraft.Model{
+		Voters: 2, Disks: 1, Removes: 1, Adds: 1, Rejoins: true, Changing: kraft.JustB,
+	}, kraft.JustA, kraft.JustB), 430},
+	{exchanges("leader-leaves-reads", kraft.Model{Voters: 2, Removes: 1, Reads: 1, Changing: kraft.JustA}, kraft.JustA), 69},
+	{exchanges("queue", kraft.Model{Voters: 2, Records: 1, Queue: true}, kraft.JustA, kraft.AOrB), 570},
+	{exchanges("skip", kraft.Model{
+		Voters: 1, Observers: 1, Resigns: 1, SkipsEpochs: true,
+	}, kraft.JustA, kraft.JustA, kraft.JustA, kraft.JustA), 130},
+	{exchanges("snapshot-behind", kraft.Model{Voters: 3, Snapshots: 1}, kraft.JustA, kraft.JustC, kraft.JustA), 11390},
+	{kraft.Model{
+		Name: "truncation-unflushed", Voters: 1, Observers: 1, Epochs: 2, Records: 1, Crashes: 1, InFlight: 1, Immediate: kraft.AllKinds,
+	}, 1980},
+	{kraft.Model{
+		Name: "reads-overlap", Voters: 2, Epochs: 1, Records: 1, Reads: 3, OverlapReads: true, InFlight: 2, Stand: kraft.Stand(kraft.JustA),
+		Immediate: kraft.Kinds(kraft.Vote, kraft.Fetch), MergeFlush: true,
+	}, 1560},
+	{exchanges("new-directory", kraft.Model{Voters: 2, Removes: 1, Disks: 1, Changing: kraft.JustB}, kraft.JustA, kraft.JustA), 290},
+}
+
+// narrowed has the states that a replica may have, for the models that would be too large otherwise.
+var narrowed = map[string]func(*kraft.Replica) bool{
+	// Only C has its record of epoch 2. A replaces the record of epoch 1 by a snapshot when it leads again, and only C fetches that.
+	"snapshot-behind": func(r *kraft.Replica) bool {
+		snapshot := r.Snapshots.Latest()
+		switch {
+		case r.ID != kraft.ReplicaC && r.Log.LastEpoch() == 2:
+			return false
+		case r.ID == kraft.ReplicaB:
+			return snapshot.End == 0 && r.Fetching.Snapshot.End == 0
+		case r.ID == kraft.ReplicaC && r.LogStart == 0:
+			return snapshot.End == 0 && r.Log.End() <= 1 && r.Log.LastEpoch() != 1
+		}
+		return snapshot.End == 0 || snapshot.Epoch == 1 && r.Election.Epoch == 3
+	},
 }
 
 // named lists models of the specification by name.
@@ -138,17 +178,23 @@ const quickEdges = 2000
 func TestWalk(t *testing.T) {
 	var actions [kraft.NumActions]int
 	defer debug.SetGCPercent(debug.SetGCPercent(400)) // the cores are short-lived
-	all, walks, seen := walkedModels(t), 0, new(coverage)
+	all, walks, seen := walkedModels(t), 0, newCoverage()
+	var bugs *bugTrials
+	if *measureBugs || !testing.Short() && testlevel.AtLeast(testlevel.Merge) {
+		bugs = newBugTrials()
+	}
 	for _, m := range all {
 		t.Run(m.model.Name, func(t *testing.T) {
 			if m.covered > quickEdges {
 				testlevel.Require(t, testlevel.Merge)
 			}
 			walks++
-			g, err := modelbased.Explore(&m.model, 2_000_000)
+			g, err := modelbased.ExploreWithin(&m.model, 2_000_000, narrowed[m.model.Name])
 			require.NoError(t, err)
 			w := newWalk(g, nil, seen)
+			seen.bugs = bugs
 			require.NoError(t, w.all())
+			seen.bugs = nil // make check takes no random paths
 			if !testing.Short() && testlevel.AtLeast(testlevel.Merge) {
 				require.NoError(t, w.walkRandomly(1, 200, 200))
 			}
@@ -177,6 +223,11 @@ func TestWalk(t *testing.T) {
 	assert.Positive(t, seen.partialFetches)
 	seen.checkGuards(t)
 	seen.checkGoals(t)
+	seen.checkTimers(t)
+	seen.checkWrongInputs(t)
+	if bugs != nil {
+		bugs.check(t)
+	}
 }
 
 // mutant is a core with an injected bug.
@@ -264,7 +315,7 @@ func TestMutants(t *testing.T) {
 			require.True(t, ok)
 			g, err := modelbased.Explore(model, 100_000)
 			require.NoError(t, err)
-			w := newWalk(g, func(r replica) replica { return &mutant{replica: r, before: m.before, after: m.after} }, new(coverage))
+			w := newWalk(g, func(r replica) replica { return &mutant{replica: r, before: m.before, after: m.after} }, newCoverage())
 			err = w.all()
 			var f *failure
 			require.True(t, errors.As(err, &f), "not found: %v", err)

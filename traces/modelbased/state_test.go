@@ -20,9 +20,9 @@ func (c *cluster) differences(n *member) (d differences) {
 	d.logs("log", &r.Log, &n.log)
 	d.logs("disk", &r.Disk, &n.disk)
 	d.epochs(r, n.unwrapped)
-	d.voters(&c.ctx, r, n.unwrapped)
-	d.votedDirectory("vote for a new directory", &c.ctx, r.Election, s.Voted)
-	d.votedDirectory("stored vote for a new directory", &c.ctx, r.Stored, n.stored.Voted)
+	d.voters(&c.ctx, r, n.unwrapped, c.rejoinsIn(&r.Log))
+	d.votedDirectory("vote for a new directory", &c.ctx, r.ID, r.Election, s.Voted)
+	d.votedDirectory("stored vote for a new directory", &c.ctx, r.ID, r.Stored, n.stored.Voted)
 
 	hasWholeSnapshot := r.Fetching.Size > 0 && r.Fetching.Position == r.Fetching.Size
 	is(&d, "verifies a snapshot", hasWholeSnapshot, verifyingOf(n.unwrapped).Bool())
@@ -31,9 +31,33 @@ func (c *cluster) differences(n *member) (d differences) {
 	}
 	is(&d, "truncation pending", r.TruncationPending(), truncatingOf(n.unwrapped).Bool())
 	if n.unwrapped.Attachable() { // otherwise the rest is compared after the flush or the verification
-		d.attachment(&c.ctx, r, n.unwrapped.Attach().Attach)
+		d.attachment(&c.ctx, r, c.attachment(n))
 	}
 	return d
+}
+
+// attachment returns what a core reports at the start of a recording, without the log ends that the specification does not keep.
+// That has one for each id: of the directory that the leader's log names, and of a new one only from its fetches as a voter.
+func (c *cluster) attachment(n *member) *event.Attach {
+	a := n.unwrapped.Attach().Attach
+	if a.Leading == nil || !n.unwrapped.VoterSet().Dynamic() {
+		return a
+	}
+	forget := func(p core.Progress) {
+		if at := slices.Index(a.Leading.Ends, event.ReplicaEnd{ID: int32(p.Key.ID), Offset: int64(p.End)}); at >= 0 {
+			a.Leading.Ends = slices.Delete(a.Leading.Ends, at, at+1)
+		}
+	}
+	rejoined := c.rejoined(&n.log)
+	voters, observers, _ := n.unwrapped.Describe(0)
+	for _, p := range slices.Concat(voters, observers) {
+		id := kraft.ID(p.Key.ID)
+		isOtherDirectory := p.Key.Directory != directory(id, rejoined.Has(id))
+		if isOtherDirectory || rejoined.Has(id) && n.spec.End[id.Index()] == kraft.Unknown {
+			forget(p)
+		}
+	}
+	return a
 }
 
 // These read the fields of a core that no method returns.
@@ -89,7 +113,7 @@ func (d *differences) epochs(r *kraft.Replica, code *core.Replica) {
 }
 
 // voters compares the voter set in force, and each one that a truncation or a snapshot may still need.
-func (d *differences) voters(ctx *kraft.Ctx, r *kraft.Replica, code *core.Replica) {
+func (d *differences) voters(ctx *kraft.Ctx, r *kraft.Replica, code *core.Replica, added rejoins) {
 	is(d, "voters", ctx.VoterSet(r), setOf(code.VoterSet().Voters))
 	is(d, "is a voter", ctx.IsVoter(r), voterIndexOf(code).Int() >= 0)
 	is(d, "record of the voters", code.VoterSetAt(core.Offset(r.Log.End())).Offset, code.VoterSet().Offset)
@@ -101,16 +125,19 @@ func (d *differences) voters(ctx *kraft.Ctx, r *kraft.Replica, code *core.Replic
 		inSnapshot := r.LogStart - 1 // a snapshot does not keep the offset of its voters
 		is(d, "offset of the voters", max(offset, inSnapshot), max(kraft.Offset(have.Offset), inSnapshot))
 		for _, v := range have.Voters {
-			if have.Dynamic() {
-				is(d, "key of a voter", voter(kraft.ID(v.Key.ID)).Key, v.Key)
+			if id := kraft.ID(v.Key.ID); have.Dynamic() {
+				is(d, "key of a voter", voter(id, added.below(end).Has(id)).Key, v.Key)
 			}
 		}
 	}
 }
 
-func (d *differences) votedDirectory(field string, ctx *kraft.Ctx, want kraft.Election, have core.ReplicaKey) {
-	namesDirectory := ctx.Dynamic && !ctx.BeginsStatic && have.ID != core.NoReplica
-	is(d, field, want.VotedNew, namesDirectory && have != voter(kraft.ID(have.ID)).Key)
+func (d *differences) votedDirectory(field string, ctx *kraft.Ctx, own kraft.ID, want kraft.Election, have core.ReplicaKey) {
+	if want.Voted == own || have.ID == core.NoReplica {
+		return // a replica's own vote is for the directory that it has, and [differences.voted] judges a missing vote
+	}
+	namesDirectory := ctx.Dynamic && !ctx.BeginsStatic
+	is(d, field, want.VotedNew, namesDirectory && have != voter(kraft.ID(have.ID), false).Key)
 }
 
 // attachment compares what a core reports at the start of a recording: its snapshots, and the state of its role.

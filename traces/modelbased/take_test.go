@@ -20,6 +20,7 @@ const (
 	answersOlder
 	answersEnded
 	answersLate
+	namesItself
 	asksOnce
 	announcesOnce
 	tellsOnce
@@ -28,6 +29,7 @@ const (
 	timerStill
 	parksIdle
 	waitsForVoters
+	readsInTurn
 	otherwise
 	numReasons
 )
@@ -39,6 +41,7 @@ var reasons = [numReasons]string{
 	answersOlder:   "the message answers a request that the replica has given up since, when its role changed; it counts as lost",
 	answersEnded:   "the message answers a request of a process that has ended; it counts as lost",
 	answersLate:    "the message is an answer on a connection that was closed; it counts as lost",
+	namesItself:    "the message names its receiver as the leader, which that was with its former disk; it counts as lost",
 	asksOnce:       "a voter that has refused is not asked again",
 	announcesOnce:  "a leader announces its epoch until it gets a response, then once for each heartbeat, and has no heartbeats left",
 	tellsOnce:      "a voter that knows that the leader has resigned is not told again",
@@ -47,6 +50,7 @@ var reasons = [numReasons]string{
 	timerStill:     "the timer of a follower is paused while it verifies a snapshot",
 	parksIdle:      "a fetch is parked only if there is no new data",
 	waitsForVoters: "a leader adds a voter once that has caught up, and upgrades once it has heard from all voters",
+	readsInTurn:    "a leader's reads overlap only after a slow one",
 	otherwise:      "the edge depends on state that the model omits, such as which voters refused, and no tried path enabled it",
 }
 
@@ -261,10 +265,15 @@ func (c *cluster) perform(n *member, s *modelbased.Step, message int32) ([]done,
 		n.flush, n.disk = nil, n.log
 		return c.input(n, core.Input{Kind: core.InputFlushed, Flush: f.Flush, End: f.End}, nil, kraft.Args{})
 	case kraft.ActionAppend:
-		n.client = max(n.client, readClient) + 1
-		return c.input(n, core.Input{Kind: core.InputAppend, Client: n.client, Records: [][]byte{{1}}}, nil, s.Args)
+		return c.input(n, n.newAppend(), nil, s.Args)
+	case kraft.ActionQueueAppend:
+		return c.queueAppend(n, s)
+	case kraft.ActionWriteQueued:
+		return c.writeQueued(n, s, c.find(message))
 	case kraft.ActionStartRead:
-		return c.input(n, core.Input{Kind: core.InputRead, Client: readClient}, nil, s.Args)
+		return c.startRead(n, s)
+	case kraft.ActionSkipEpochs:
+		return c.skipEpochs(n, s)
 	case kraft.ActionResign:
 		return c.input(n, core.Input{Kind: core.InputResign}, nil, s.Args)
 	case kraft.ActionAddVoter, kraft.ActionRemoveVoter, kraft.ActionUpdateVoter, kraft.ActionUpgradeKRaftVersion:
@@ -283,12 +292,20 @@ func (c *cluster) perform(n *member, s *modelbased.Step, message int32) ([]done,
 
 // input gives a core an input and validates all resulting actions.
 func (c *cluster) input(n *member, in core.Input, incoming *wire, args kraft.Args) ([]done, reason, error) {
+	list, err := c.untimedInput(n, in, incoming, args)
+	if err == nil {
+		err = c.compareTimer(n)
+	}
+	return list, taken, err
+}
+
+// untimedInput is input for a caller that compares the timer itself.
+func (c *cluster) untimedInput(n *member, in core.Input, incoming *wire, args kraft.Args) ([]done, error) {
 	acts, err := c.step(n, in, incoming)
 	if err != nil {
-		return nil, otherwise, err
+		return nil, err
 	}
-	list, err := c.follow(n, acts, incoming, args)
-	return list, taken, err
+	return c.follow(n, acts, incoming, args)
 }
 
 // follow validates actions against the specification. The result omits sends.
@@ -464,31 +481,49 @@ func (c *cluster) deliver(n *member, s *modelbased.Step, w *wire) ([]done, reaso
 		return nil, ignored, nil
 	}
 	before := n.core.State()
-	list, why, err := c.input(n, in, w, kraft.Args{})
+	list, err := c.untimedInput(n, in, w, kraft.Args{})
 	switch {
 	case err != nil:
-		return nil, why, err
+		return nil, otherwise, err
 	case ignored != taken && (len(list) > 0 || n.core.State() != before):
-		return nil, why, fmt.Errorf("%v accepts a response to an abandoned request: %s", n.id, w.msg.String())
+		return nil, otherwise, fmt.Errorf("%v accepts a response to an abandoned request: %s", n.id, w.msg.String())
 	case ignored != taken && changes:
-		return nil, ignored, nil
-	case len(list) == 0 && changes:
-		return nil, why, fmt.Errorf("%v does nothing with %s, and by the specification: %s", n.id, w.msg.String(), differingFields(&c.g.Replicas[s.Next], &n.spec))
-	}
-	if len(list) == 0 { // the core has no event for a response that it ignores, but the guards that agree with it count
+		return nil, ignored, c.compareTimer(n)
+	case ignored != taken: // the guards that agree with the core count, but a lost message has no effect on the timer
+		c.tryBugs(n, s.Action, &w.msg, s.Args)
 		c.ctx.Take(s.Action, new(n.spec), &w.msg, s.Args, &c.out)
+	case len(list) > 0:
+	case changes && n.spec.NewDirectory && w.msg.Leader == n.id:
+		c.over = true // the core has used the response up
+		return nil, namesItself, c.compareTimer(n)
+	case changes:
+		difference := differingFields(&c.g.Replicas[s.Next], &n.spec)
+		return nil, otherwise, fmt.Errorf("%v does nothing with %s, and by the specification: %s", n.id, w.msg.String(), difference)
+	default: // the core has no event for a response that changes at most its timer
+		c.specify(n, s.Action, new(n.spec), &w.msg, s.Args)
 	}
 	c.remove(w)
 	if ignored == taken {
 		n.answered(w)
+	}
+	if err := c.compareTimer(n); err != nil {
+		return nil, otherwise, err
+	}
+	if w.msg.Granted && len(list) > 0 {
+		return list, taken, c.repeat(n, in, w) // of all responses, only votes are counted
 	}
 	return list, taken, nil
 }
 
 // answered clears the pending request to the responder, unless a newer request was already sent.
 func (n *member) answered(w *wire) {
-	if n.waits[w.acceptor-1] == w.correlation {
-		n.waits[w.acceptor-1] = 0
+	dst := w.acceptor.Index()
+	if n.waits[dst] != w.correlation {
+		return
+	}
+	n.waits[dst] = 0
+	if later := n.later[dst]; len(later) > 0 {
+		n.waits[dst], n.later[dst] = later[0], later[1:]
 	}
 }
 
@@ -557,7 +592,7 @@ func (c *cluster) dropResponses() {
 // crash ends a process and discards its unflushed writes.
 func (c *cluster) crash(n *member, s *modelbased.Step) ([]done, reason, error) {
 	next := n.spec
-	if !c.ctx.Take(s.Action, &next, nil, s.Args, &c.out) {
+	if !c.specify(n, s.Action, &next, nil, s.Args) {
 		return nil, otherwise, fmt.Errorf("%v may not take %s", n.id, s.Action)
 	}
 	switch s.Action {
@@ -597,6 +632,9 @@ func (c *cluster) start(n *member) ([]done, reason, error) {
 		return nil, otherwise, err
 	}
 	list, err := c.follow(n, acts, nil, kraft.Args{})
+	if err == nil {
+		err = c.compareTimer(n)
+	}
 	return list, taken, err
 }
 
@@ -614,6 +652,7 @@ func (c *cluster) slowSnapshot(n *member, s *modelbased.Step) ([]done, reason, e
 			return list, why, err
 		}
 	}
+	c.tryBugs(n, s.Action, nil, s.Args)
 	n.spec = c.g.Replicas[s.Next]
 	return nil, taken, nil
 }
@@ -642,12 +681,12 @@ func (c *cluster) snapshot(n *member, s *modelbased.Step) ([]done, reason, error
 	in := core.Input{Kind: core.InputSnapshotVerified, SnapshotID: v.SnapshotID, Transfer: v.Transfer}
 	if s.Action == kraft.ActionInstallSnapshot {
 		voters, _ := n.received.VotersBelow(n.received.End())
-		in.VoterSet = votersOf(voters)
+		in.VoterSet = votersOf(voters, c.rejoined(&n.received))
 		return c.input(n, in, nil, s.Args)
 	}
 	in.Error = core.InvalidRequest
 	// The core reports no action for this, but its next message shows that it has dropped the snapshot.
-	if !c.ctx.Take(s.Action, &n.spec, nil, s.Args, &c.out) {
+	if !c.specify(n, s.Action, &n.spec, nil, s.Args) {
 		return nil, otherwise, fmt.Errorf("%v may not take %s", n.id, s.Action)
 	}
 	return c.input(n, in, nil, s.Args)

@@ -88,7 +88,10 @@ func (w *walk) all() error {
 		}
 		target, way, again := w.next()
 		if target < 0 {
-			return w.provokeAll()
+			if err := w.provokeAll(); err != nil {
+				return err
+			}
+			return w.misleadAll()
 		}
 		if c, err = w.begin(); err != nil {
 			return err

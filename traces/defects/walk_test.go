@@ -1,0 +1,73 @@
+package defects
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/internal/shared/testlevel"
+)
+
+// walkFaults are mistakes with timers and voters that break no safety property in a short run. The walk of the core must show each.
+var walkFaults = []Defect{
+	{Name: "removed-leader-keeps-quorum", Wrong: "a leader that has removed itself counts itself for check-quorum (KAFKA-16531)", Edits: []Edit{
+		in("leader.go", "\tif r.self >= 0 {\n\t\tn = 1\n", "\tif true {\n\t\tn = 1\n"),
+	}},
+	{Name: "replaced-disk-counts", Wrong: "a leader credits a voter with the fetches of its replaced disk", Edits: []Edit{
+		in("fetch_leader.go", "voterIndex(r.voters, m.From); i >= 0 {\n\t\tv := &r.lead.voters[i]\n",
+			"r.voterSet.index(m.From.ID); i >= 0 {\n\t\tv := &r.lead.voters[i]\n"),
+	}},
+	{Name: "removed-leader-stays", Wrong: "a leader keeps leading after its removal is committed", Edits: []Edit{
+		in("replica.go", "if r.leaves() {", "if false {"),
+	}},
+	{Name: "diverging-fetch-keeps-quorum", Wrong: "a fetch that diverges counts for check-quorum", Edits: []Edit{
+		in("fetch_leader.go", "\t\tanswer.Diverging, answer.HighWatermark = d, r.hw\n",
+			"if i := voterIndex(r.voters, m.From); i >= 0 {\nr.noteQuorum(i)\n}\nanswer.Diverging, answer.HighWatermark = d, r.hw\n"),
+	}},
+	{Name: "heartbeat-keeps-quorum", Wrong: "a response to BeginQuorumEpoch counts for check-quorum", Edits: []Edit{
+		in("leader.go", "\t\tr.expectFirstFetches()\n", "\t\tr.expectFirstFetches()\n\t\tr.noteQuorum(p.voter)\n"),
+	}},
+	{Name: "vote-keeps-timer", Wrong: "a vote does not restart the voter's timer", Edits: []Edit{
+		in("election.go", "\t\tr.restartElectionTimer()\n", ""),
+	}},
+	{Name: "epoch-restarts-timer", Wrong: "every newer epoch restarts the election timer", Edits: []Edit{
+		in("roles.go", "\tdefault: // keep the running election timer\n", "\tdefault:\n\t\tr.restartElectionTimer()\n"),
+	}},
+	{Name: "candidate-timer-short", Wrong: "a candidate waits for a tenth of the election timeout", Edits: []Edit{
+		in("roles.go", "\tr.done(actBecomeCandidate, nil)\n", "\tr.electionDeadline = r.now + r.patience()\n\tr.done(actBecomeCandidate, nil)\n"),
+	}},
+	{Name: "chunk-keeps-timer", Wrong: "a chunk of a snapshot does not restart the fetch timer", Edits: []Edit{
+		in("snapshot_follower.go", "\tr.follow.deadline = r.now + r.cfg.FetchTimeout\n\tr.done(", "\tr.done("),
+	}},
+	{Name: "peer-holds-removed-voter", Wrong: "a peer that names the leader restarts the timer of a removed voter", Edits: []Edit{
+		in("fetch_follower.go", "if !r.mayStand() {", "if true {"),
+	}},
+}
+
+// TestWalkFaults runs the walk as make check does. That it passes without a fault is a part of make check.
+func TestWalkFaults(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
+	overlayFile, err := withSwitches(t, walkFaults).Write(root(t), t.TempDir())
+	require.NoError(t, err)
+	dir, walk := filepath.Join(root(t), "traces", "modelbased"), filepath.Join(t.TempDir(), "walk")
+	build := exec.Command("go", "test", "-c", "-vet=off", "-overlay", overlayFile, "-o", walk)
+	build.Dir = dir
+	output, err := build.CombinedOutput()
+	require.NoError(t, err, "%s", output)
+
+	finding := regexp.MustCompile(`model \S+: .*|\S+ never restarts the timer.*`)
+	for _, d := range walkFaults {
+		t.Run(d.Name, func(t *testing.T) {
+			run := exec.Command(walk, "-test.short", "-test.failfast", "-test.run", "TestWalk")
+			run.Dir, run.Env = dir, append(os.Environ(), Switch+"="+d.Name, "TESTLEVEL=merge")
+			output, err := run.CombinedOutput()
+			require.Error(t, err, "the walk passes, although %s", d.Wrong)
+			require.Regexp(t, finding, string(output))
+			t.Logf("%.200s", finding.Find(output))
+		})
+	}
+}
