@@ -91,6 +91,8 @@ func IsDynamic(fsys fs.FS, dir string) (bool, error) {
 		if _, version, err := quorumstate.Decode(b); err != nil || version == 1 {
 			return err == nil, err
 		}
+	} else if fs.IsInconclusive(err) {
+		return false, err
 	}
 	names, err := fsys.List(dir)
 	if errors.Is(err, fs.ErrNotExist) {

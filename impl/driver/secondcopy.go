@@ -54,8 +54,8 @@ func (d *Driver) clearFormerPlace() error {
 		return nil
 	}
 	d.second.cleared = true
-	if !fs.Exists(d.snap.fsys, former) {
-		return nil
+	if isThere, err := fs.Has(d.snap.fsys, former); !isThere {
+		return err
 	}
 	return d.snap.fsys.Remove(former)
 }
@@ -87,8 +87,8 @@ func (d *Driver) NoteStopped() error {
 	if state.Election == nil {
 		return nil
 	}
-	if d.isEmptied() { // the file would keep the node from taking the directory for a new disk
-		return nil
+	if isEmptied, err := d.isEmptied(); isEmptied || err != nil {
+		return err // the file would keep the node from taking the directory for a new disk
 	}
 	state.Repaired, state.Stopped = false, &smallfile.LogEnd{Offset: d.log.FlushedEnd()}
 	state.Stopped.Epoch, _ = d.log.EpochOf(state.Stopped.Offset - 1)
@@ -96,10 +96,10 @@ func (d *Driver) NoteStopped() error {
 }
 
 // isEmptied reports whether the node's whole directory has lost its files.
-func (d *Driver) isEmptied() bool {
+func (d *Driver) isEmptied() (bool, error) {
 	names, err := d.snap.fsys.List(path.Dir(d.secondCopyName()))
 	isOwn := func(name string) bool { return !smallfile.IsIncidental(name) }
-	return err == nil && !slices.ContainsFunc(names, isOwn)
+	return err == nil && !slices.ContainsFunc(names, isOwn), err
 }
 
 // RestoreFiles writes the small files of the directory again if they are missing or have changed, and returns their

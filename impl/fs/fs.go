@@ -99,7 +99,7 @@ func readAndClose(f File, name string) ([]byte, error) {
 		return nil, fmt.Errorf("%s has %d bytes, but %w is %d", name, size, errTooLarge, maxFile)
 	}
 	b := make([]byte, size)
-	if n, err := (retryingFile{f}).ReadAt(b, 0); err != nil && !(errors.Is(err, io.EOF) && n == len(b)) {
+	if n, err := ReadAt(f, b, 0); err != nil && !(errors.Is(err, io.EOF) && n == len(b)) {
 		return nil, fmt.Errorf("read %s: %w", name, err)
 	}
 	return b, nil
@@ -203,13 +203,6 @@ func MkdirAll(fsys FS, dir string) error {
 	return nil
 }
 
-// Exists reports whether a directory lists a name. It needs no permission for the file itself.
-func Exists(fsys FS, name string) bool {
-	name = path.Clean(name)
-	names, _ := fsys.List(path.Dir(name))
-	return slices.Contains(names, path.Base(name))
-}
-
 // RemoveAll removes a file or a directory with its contents, if it exists. It does not flush.
 func RemoveAll(fsys FS, name string) error {
 	err := fsys.Remove(name)
@@ -220,7 +213,10 @@ func RemoveAll(fsys FS, name string) error {
 	if errors.As(err, new(syscall.Errno)) && !errors.Is(err, ErrExist) {
 		return err
 	}
-	children, _ := fsys.List(name) // if that fails, so does the last step
+	children, err := fsys.List(name)
+	if IsInconclusive(err) {
+		return err
+	}
 	for _, child := range children {
 		if err := RemoveAll(fsys, path.Join(name, child)); err != nil {
 			return err

@@ -2,6 +2,7 @@ package fs
 
 import (
 	"errors"
+	"io"
 	"io/fs"
 	"syscall"
 )
@@ -65,9 +66,14 @@ func (ReadView) SyncDir(string) error { return nil }
 
 type retryingFile struct{ File }
 
-func (f retryingFile) ReadAt(b []byte, at int64) (int, error) {
-	if n, err := f.File.ReadAt(b, at); !IsUnreadable(err) {
+func (f retryingFile) ReadAt(b []byte, at int64) (int, error) { return ReadAt(f.File, b, at) }
+
+// ReadAt reads from a file, and repeats a read that the disk fails. Only an error that repeats is damage, so every reader that
+// may report damage uses it.
+func ReadAt(f io.ReaderAt, b []byte, at int64) (int, error) {
+	n, err := f.ReadAt(b, at)
+	if _, hasRepeated := f.(retryingFile); hasRepeated || !IsUnreadable(err) {
 		return n, err
 	}
-	return f.File.ReadAt(b, at)
+	return f.ReadAt(b, at)
 }

@@ -14,7 +14,6 @@ import (
 
 	"github.com/quorate/quorate/impl/config"
 	"github.com/quorate/quorate/impl/controller"
-	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/ssl"
 )
@@ -165,8 +164,9 @@ func (a *accessControl) follow(n *node.Node, c *controller.Controller, log *slog
 	var all config.Dynamic
 	// An earlier release may have left the file without its copy, which is no damage.
 	dir := a.file.MetadataLogDir
-	unsaved := fs.Exists(n.FS(), filepath.Join(dir, accessFile)) || fs.Exists(n.FS(), filepath.Join(dir, accessCopy))
-	var checked time.Time // zero until this node has saved the files
+	names, err := n.FS().List(dir)
+	unsaved := err != nil || slices.Contains(names, accessFile) || slices.Contains(names, accessCopy) // saving again does no harm
+	var checked time.Time                                                                             // zero until this node has saved the files
 	for {
 		select {
 		case <-n.Done():

@@ -28,8 +28,13 @@ func savedAccess(c *config.Config) (d config.Dynamic, fromCopy bool, err error) 
 	if err == nil {
 		return c.Applied(d), false, nil
 	}
+	if fs.IsInconclusive(err) { // the copy may be older
+		return config.Dynamic{}, false, err
+	}
 	second, secondErr := readAccess(c, accessCopy)
 	switch {
+	case fs.IsInconclusive(secondErr):
+		return config.Dynamic{}, false, secondErr
 	case errors.Is(err, os.ErrNotExist) && errors.Is(secondErr, os.ErrNotExist):
 		return config.Dynamic{}, false, nil
 	case secondErr == nil && c.Quorate.Repair:
@@ -37,8 +42,12 @@ func savedAccess(c *config.Config) (d config.Dynamic, fromCopy bool, err error) 
 	case errors.Is(err, syscall.ENOTDIR), errors.Is(err, os.ErrPermission): // the files may be intact
 		return config.Dynamic{}, false, fmt.Errorf("cannot read the log directory %s: %w", c.MetadataLogDir, err)
 	}
+	damaged, other := accessFile, accessCopy
+	if errors.Is(err, os.ErrNotExist) && secondErr != nil {
+		damaged, other, err = accessCopy, accessFile, secondErr
+	}
 	return config.Dynamic{}, false, fmt.Errorf("%s: %w. It is a copy of settings in the log, and may be deleted together with %s. "+
-		"The node then applies only its own file's access rules until it has a leader", filepath.Join(c.MetadataLogDir, accessFile), err, accessCopy)
+		"The node then applies only its own file's access rules until it has a leader", filepath.Join(c.MetadataLogDir, damaged), err, other)
 }
 
 func readAccess(c *config.Config, name string) (d config.Dynamic, err error) {

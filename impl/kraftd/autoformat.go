@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"time"
@@ -36,9 +35,14 @@ func (p *program) autoFormat(ctx context.Context) error {
 		return nil
 	}
 	fsys := o.host().FS
-	resumes := formatInterrupted(fsys, c.MetadataLogDir)
-	if !resumes && !allEmpty(fsys, Directories(c)) {
-		return nil
+	resumes, err := formatInterrupted(fsys, c.MetadataLogDir)
+	if err != nil {
+		return err
+	}
+	if !resumes {
+		if isEmpty, err := allEmpty(fsys, Directories(c)); !isEmpty {
+			return err
+		}
 	}
 	past, err := p.supervisor.Past()
 	if err != nil {
@@ -145,29 +149,39 @@ func whileFormatting(fsys fs.FS, dir string, format func() error) error {
 }
 
 // formatInterrupted reports whether kraftd start began to format a node, and nothing has finished that or written a log.
-func formatInterrupted(fsys fs.FS, dir string) bool {
-	if !fs.Exists(fsys, filepath.Join(dir, formattingFile)) || fs.Exists(fsys, filepath.Join(dir, metaprops.FileName)) {
-		return false
+func formatInterrupted(fsys fs.FS, dir string) (bool, error) {
+	names, err := fsys.List(dir)
+	if !slices.Contains(names, formattingFile) || slices.Contains(names, metaprops.FileName) {
+		return false, onlyInconclusive(err)
 	}
-	files, err := fsys.List(filepath.Join(dir, metadata.LogDir))
+	files, err := fs.ReadView{FS: fsys}.List(filepath.Join(dir, metadata.LogDir))
 	if err != nil {
-		return errors.Is(err, fs.ErrNotExist)
+		return false, onlyInconclusive(err)
 	}
-	return !slices.ContainsFunc(files, func(name string) bool { return !metadata.ZeroID.Owns(name) })
+	return !slices.ContainsFunc(files, func(name string) bool { return !metadata.ZeroID.Owns(name) }), nil
 }
 
 // allEmpty reports whether the directories are missing, or hold only the entries of a new volume and a leftover vote or refusal.
-func allEmpty(fsys fs.FS, dirs []string) bool {
+func allEmpty(fsys fs.FS, dirs []string) (bool, error) {
+	holdsState := func(name string) bool {
+		isLeftover := supervisor.IsVoteFile(name) || name == supervisor.RefusedFile
+		return !smallfile.IsIncidental(name) && !isLeftover
+	}
 	for _, dir := range dirs {
-		entries, err := fsys.List(dir)
-		if err != nil && !errors.Is(err, os.ErrNotExist) || slices.ContainsFunc(entries, func(name string) bool {
-			isLeftover := supervisor.IsVoteFile(name) || name == supervisor.RefusedFile
-			return !smallfile.IsIncidental(name) && !isLeftover
-		}) {
-			return false
+		names, err := fs.ReadView{FS: fsys}.List(dir)
+		if err != nil || slices.ContainsFunc(names, holdsState) {
+			return false, onlyInconclusive(err)
 		}
 	}
-	return true
+	return true, nil
+}
+
+// onlyInconclusive drops the error of a directory that is forbidden or is none. The checks of a start explain those better.
+func onlyInconclusive(err error) error {
+	if fs.IsInconclusive(err) {
+		return err
+	}
+	return nil
 }
 
 // waitsForPeers reports whether a controller waits for its quorum without a time limit. One that formats itself

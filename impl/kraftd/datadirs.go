@@ -37,7 +37,8 @@ func (p *program) keepDataDirs(ctx context.Context, n *node.Node) {
 // too, they must stay so: only then can the node be formatted again.
 func (p *program) restoreBeforeRestart(previous *node.Node) {
 	fsys := p.host().FS
-	if previous.ClusterID() != "" && !allEmpty(fsys, []string{p.node.Dir}) {
+	isEmpty, err := allEmpty(fsys, []string{p.node.Dir})
+	if previous.ClusterID() != "" && !isEmpty && err == nil {
 		p.restoreDataDirs(fsys) // the start reports a directory that it cannot use
 	}
 }

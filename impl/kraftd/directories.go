@@ -1,6 +1,7 @@
 package kraftd
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -29,6 +30,9 @@ func (o *options) claim(log *slog.Logger) error {
 			}
 		}
 		d, err = o.decide(dirs) // decide again, since another process may have changed the directories before they were locked
+	}
+	if fs.IsInconclusive(err) { // the node has decided nothing
+		return err
 	}
 	o.recordStart(d, err)
 	if err != nil {
@@ -70,7 +74,18 @@ func (o *options) decide(dirs []string) (metaprops.Decision, error) {
 		KeepLog:   c.IsVoter() && c.Quorate.UnformattedVoters,
 	}
 	set, _ := metaprops.Load(o.host().FS, dirs) // the set also records any error
-	o.found = o.foundOf(local, zeroErr, set)
+	// A decision or a recording that rested on a failed call would give a false reason.
+	o.found = nil
+	if err := cmp.Or(onlyInconclusive(zeroErr), onlyInconclusive(set.Dirs[0].Err)); err != nil {
+		return metaprops.Decision{}, err
+	}
+	stray, err := o.strayLog(set)
+	if err == nil {
+		o.found, err = o.foundOf(local, zeroErr, set, stray)
+	}
+	if err != nil {
+		return metaprops.Decision{}, err
+	}
 	d, err := set.Decide(start, metaprops.NewDirectoryID)
 	if errors.Is(err, metaprops.ErrNotFormatted) && c.File == config.Environment {
 		return d, fmt.Errorf("%w: if this node is new, run kraftd format once, with the same variables and CLUSTER_ID", err)
@@ -83,13 +98,25 @@ func (o *options) decide(dirs []string) (metaprops.Decision, error) {
 	if err == nil && d.DropLog && c.Controller {
 		err = logWithoutID(c, set.Dirs[0])
 	}
-	for _, dir := range dirs[1:] {
-		// The metadata log must be only in metadata.log.dir.
-		if err == nil && fs.Exists(o.host().FS, filepath.Join(dir, metadata.LogDir)) {
-			err = fmt.Errorf("%s has a %s, but metadata.log.dir is %s", dir, metadata.LogDir, dirs[0])
-		}
+	if err == nil && stray != "" {
+		err = fmt.Errorf("%s has a %s, but metadata.log.dir is %s", stray, metadata.LogDir, dirs[0])
 	}
 	return d, err
+}
+
+// strayLog returns a directory other than metadata.log.dir that has a metadata log, or "".
+func (o *options) strayLog(set metaprops.Set) (string, error) {
+	for _, dir := range set.Dirs[1:] {
+		hasLog, err := fs.Has(o.host().FS, filepath.Join(dir.Path, metadata.LogDir))
+		isOffline := dir.Err != nil // the node does without it
+		switch {
+		case hasLog:
+			return dir.Path, nil
+		case fs.IsInconclusive(err) && !isOffline:
+			return "", err
+		}
+	}
+	return "", nil
 }
 
 // logWithoutID returns the error of a controller that has a log but no cluster id. It may have acknowledged that log as a

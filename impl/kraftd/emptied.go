@@ -23,7 +23,11 @@ func (p *program) checkUnformattedVoter() error {
 	if err != nil {
 		return err
 	}
-	if !allEmpty(p.host().FS, []string{p.node.Dir}) {
+	isEmpty, err := allEmpty(p.host().FS, []string{p.node.Dir})
+	if err != nil {
+		return err
+	}
+	if !isEmpty {
 		return p.checkOwnFiles(past)
 	}
 	if past.HadCluster() {
@@ -60,8 +64,11 @@ func (p *program) emptiedVoterError(past supervisor.Past) error {
 
 // forgetLeftoverVote resets the vote in an otherwise empty directory, which is about to get a new directory id.
 func (o *options) forgetLeftoverVote() error {
-	if !o.observes() || !allEmpty(o.host().FS, []string{o.node.Dir}) {
+	if !o.observes() {
 		return nil
+	}
+	if isEmpty, err := allEmpty(o.host().FS, []string{o.node.Dir}); !isEmpty {
+		return err
 	}
 	return lastrun.Forget(o.host().FS, o.node.Dir)
 }

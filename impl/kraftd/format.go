@@ -74,6 +74,8 @@ func Format(c *config.Config, o format.Options, stdout io.Writer, warn func(stri
 	for _, dir := range o.Dirs {
 		if _, err := h.FS.List(dir); errors.Is(err, os.ErrNotExist) {
 			missing = append(missing, dir)
+		} else if fs.IsInconclusive(err) {
+			return err
 		} else {
 			existing = append(existing, dir)
 		}
@@ -116,8 +118,10 @@ func handleLogWithoutID(fsys fs.FS, o format.Options, warn func(string)) error {
 		return nil
 	}
 	dir := o.Dirs[0]
-	local, _ := metadata.ReadLocal(fsys, dir) // an unreadable snapshot identifies no cluster either
+	local, err := metadata.ReadLocal(fsys, dir)
 	switch {
+	case fs.IsInconclusive(err): // a damaged snapshot just identifies no cluster
+		return err
 	case !local.HasLog || local.SnapshotClusterID != "": // a start compares that id
 		return nil
 	case o.Controller:

@@ -67,14 +67,16 @@ func (o *options) record(action string, e event.Event) {
 	o.setup.Record(e)
 }
 
-// foundOf describes the node's directories for the trace.
-func (o *options) foundOf(local metadata.Local, localErr error, set metaprops.Set) *event.Found {
+// foundOf describes the node's directories for the trace. It fails only if a call was inconclusive: the start itself reports damage.
+func (o *options) foundOf(local metadata.Local, localErr error, set metaprops.Set, stray string) (*event.Found, error) {
 	if o.setup == nil {
-		return nil
+		return nil, nil
 	}
+	fsys := o.host().FS
+	var zeroErr error
 	f := &event.Found{
 		Role: event.Observer, R2: o.file.Quorate.UnformattedVoters, Zero: local.HasZero,
-		ZeroID: local.ZeroClusterID, SnapID: local.SnapshotClusterID, Log: local.HasLog, Defect: o.defectOf(localErr, set),
+		ZeroID: local.ZeroClusterID, SnapID: local.SnapshotClusterID, Log: local.HasLog, Defect: o.defectOf(localErr, set, stray),
 	}
 	switch {
 	case o.file.Broker:
@@ -82,26 +84,34 @@ func (o *options) foundOf(local metadata.Local, localErr error, set metaprops.Se
 	case o.file.IsVoter():
 		f.Role = event.StaticVoter
 	case local.HasZero:
-		if b, ok, err := metadata.ReadZero(o.host().FS, o.node.Dir); ok && err == nil && b.IsVoter(int32(o.node.ID)) {
+		b, ok, err := metadata.ReadZero(fsys, o.node.Dir)
+		if ok && err == nil && b.IsVoter(int32(o.node.ID)) {
 			f.Role = event.DynamicVoter
 		}
+		zeroErr = err
 	}
 	for _, d := range set.Dirs {
 		f.Dirs = append(f.Dirs, record.MetaOf(d))
 	}
-	if last, err := lastrun.Read(o.host().FS, o.node.Dir); err == nil { // otherwise the node will not start
-		f.Repaired = last.Repaired
-	}
-	f.Legacy = fs.Exists(o.host().FS, filepath.Join(o.node.Dir, metadata.LegacyFile))
-	if id, ok, err := snapshot.Latest(o.host().FS, filepath.Join(o.node.Dir, metadata.LogDir)); ok && err == nil {
+	last, lastErr := lastrun.Read(fsys, o.node.Dir)
+	f.Repaired = lastErr == nil && last.Repaired
+	hasLegacy, legacyErr := fs.Has(fsys, filepath.Join(o.node.Dir, metadata.LegacyFile))
+	f.Legacy = hasLegacy
+	id, hasSnapshot, snapshotErr := snapshot.Latest(fsys, filepath.Join(o.node.Dir, metadata.LogDir))
+	if hasSnapshot && snapshotErr == nil {
 		f.Snapshot = id.End
 	}
-	return f
+	for _, err := range []error{zeroErr, lastErr, legacyErr, snapshotErr} {
+		if fs.IsInconclusive(err) {
+			return nil, err
+		}
+	}
+	return f, nil
 }
 
 // defectOf returns what keeps the node from using its directories, apart from their cluster ids. It does not depend on
 // the node's decision, so that the validator can check that.
-func (o *options) defectOf(checkpointErr error, set metaprops.Set) string {
+func (o *options) defectOf(checkpointErr error, set metaprops.Set, stray string) string {
 	if checkpointErr != nil {
 		return event.BadCheckpoint
 	}
@@ -113,7 +123,7 @@ func (o *options) defectOf(checkpointErr error, set metaprops.Set) string {
 			return event.OtherNodeID
 		case isDuplicate || errors.Is(d.Err, metaprops.ErrReserved):
 			return event.BadDirectoryID
-		case i > 0 && fs.Exists(o.host().FS, filepath.Join(d.Path, metadata.LogDir)):
+		case d.Path == stray:
 			return event.StrayLog
 		}
 	}
@@ -207,7 +217,7 @@ func (o *options) zeroDeleted() func() {
 		if gone {
 			return
 		}
-		if !fs.Exists(o.host().FS, name) {
+		if exists, err := fs.Has(o.host().FS, name); !exists && err == nil { // the next call looks again
 			gone = true
 			o.setup.Record(event.Event{Concern: event.Bootstrap, Action: "DeleteZero"})
 		}

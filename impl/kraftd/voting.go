@@ -46,7 +46,11 @@ const (
 // become a voter since.
 func LeftOut(c *config.Config) error {
 	marker := filepath.Join(c.MetadataLogDir, expectedVoterFile)
-	if !fs.Exists(c.Host.OrOS().FS, marker) {
+	isMarked, err := fs.Has(c.Host.OrOS().FS, marker)
+	if fs.IsInconclusive(err) { // a probe may run as a user who cannot read the directory
+		return fmt.Errorf("may not have become a voter: %w", err)
+	}
+	if !isMarked {
 		return nil
 	}
 	return fmt.Errorf("is one of the first controllers, but has not become a voter: %s. To keep it as an observer, delete %s", howToJoin, marker)

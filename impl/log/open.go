@@ -376,7 +376,7 @@ func (l *Log) rewriteTail(seg *segment) error {
 	buf := make([]byte, min(scanBytes, seg.size-pos))
 	for pos < seg.size && l.point.offset < l.end {
 		chunk := buf[:min(int64(len(buf)), seg.size-pos)]
-		if n, err := seg.file.ReadAt(chunk, pos); n < len(chunk) {
+		if n, err := fs.ReadAt(seg.file, chunk, pos); n < len(chunk) {
 			return err
 		}
 		if _, err := seg.file.WriteAt(chunk, pos); err != nil {

@@ -93,7 +93,7 @@ func (l *Log) locate(span *Span, from int64, maxBytes int, upTo int64, useTail b
 func (e extent) read(span *Span, file io.ReaderAt) error {
 	seg, pos, n, epochs := e.seg, e.pos, e.size, e.epochs
 	span.Bytes = slices.Grow(span.Bytes, n)[:n]
-	if got, err := file.ReadAt(span.Bytes, pos); got < n && (errors.Is(err, io.EOF) || fs.IsUnreadable(err)) {
+	if got, err := fs.ReadAt(file, span.Bytes, pos); got < n && (errors.Is(err, io.EOF) || fs.IsUnreadable(err)) {
 		corrupt := &CorruptError{File: seg.name, Pos: pos + int64(got), Offset: span.Base, Reason: "the batches cannot be read"}
 		return fmt.Errorf("%w: %w", corrupt, err)
 	} else if got < n {

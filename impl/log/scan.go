@@ -131,7 +131,7 @@ func (l *Log) checkStart(b Batch) string {
 }
 
 func readFull(f fs.File, b []byte, pos int64) error {
-	n, err := f.ReadAt(b, pos)
+	n, err := fs.ReadAt(f, b, pos)
 	if n < len(b) {
 		return fmt.Errorf("%d of %d bytes at %d: %w", n, len(b), pos, err)
 	}

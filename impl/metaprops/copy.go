@@ -62,8 +62,15 @@ func Replacement(fsys fs.FS, dir string, corrected func(clusterID string) bool) 
 func checkNotCut(fsys fs.FS, dir string, file []byte) error {
 	names, err := fsys.List(dir)
 	hasRun := slices.Contains(names, smallfile.StateFile) || slices.Contains(names, CopyName) || slices.Contains(names, "incarnation")
-	if second, _ := smallfile.Read(fsys, path.Join(dir, CopyName)); !hasRun || bytes.Equal(second, file) {
+	if !hasRun {
 		return err
+	}
+	second, err := smallfile.Read(fsys, path.Join(dir, CopyName))
+	if fs.IsInconclusive(err) {
+		return err
+	}
+	if bytes.Equal(second, file) {
+		return nil
 	}
 	return errors.New("the file is cut off, since it has no version: write it again with the node's ids (docs/repair.md)")
 }

@@ -22,7 +22,10 @@ const (
 // checkNotBackup returns ErrBackup if dir is a backup, an unfinished backup, or the log directory of a backup.
 func checkNotBackup(fsys fs.FS, dir string) error {
 	for _, sub := range []string{logDir, stagedDir, "."} {
-		names, _ := fsys.List(path.Join(dir, sub)) // other checks report an unreadable directory
+		names, err := fsys.List(path.Join(dir, sub))
+		if fs.IsInconclusive(err) { // other checks report a directory that is forbidden
+			return err
+		}
 		if slices.Contains(names, backupFile) && (sub != "." || slices.Contains(names, "quorum-state")) {
 			return fmt.Errorf("%s: %w. If a majority of the voters runs, replace this node with an empty directory. "+
 				"Otherwise restore the backup into a new directory (docs/recovery.md)", dir, ErrBackup)

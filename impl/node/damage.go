@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"path"
+	"slices"
 	"strings"
 	"time"
 
@@ -131,8 +131,9 @@ func (a *applier) createSalvaged(id core.SnapshotID) (*snapshot.Writer, error) {
 
 // restoreLogDir creates the log directory if only that is gone, and not the node's whole volume.
 func (n *Node) restoreLogDir() error {
-	if fs.Exists(n.fsys, n.logDir()) || !fs.Exists(n.fsys, path.Join(n.cfg.Dir, incarnationFile)) {
-		return nil
+	names, err := fs.ReadView{FS: n.fsys}.List(n.cfg.Dir)
+	if slices.Contains(names, logDir) || !slices.Contains(names, incarnationFile) {
+		return err
 	}
 	return fs.MkdirAll(n.fsys, n.logDir())
 }

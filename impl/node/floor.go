@@ -65,8 +65,9 @@ func (n *Node) removeDamagedFiles() error {
 			return err
 		}
 	}
-	if kept := path.Join(n.cfg.Dir, copies.KeptDir); fs.Exists(n.fsys, kept) {
-		return fs.RemoveAll(n.fsys, kept)
+	kept := path.Join(n.cfg.Dir, copies.KeptDir)
+	if hasKept, err := fs.Has(n.fsys, kept); !hasKept {
+		return err
 	}
-	return nil
+	return fs.RemoveAll(n.fsys, kept)
 }

@@ -117,6 +117,8 @@ func (d directory) copy(to directory, names ...string) {
 	for _, name := range names {
 		if children, err := d.fsys.List(d.join(name)); err == nil {
 			d.sub(name).copy(to.mkdir(name), children...)
+		} else if fs.IsInconclusive(err) {
+			d.check(err)
 		} else if f, err := fs.OpenRead(d.fsys, d.join(name)); err != nil {
 			d.check(lastrun.UnlessLost(err))
 		} else {

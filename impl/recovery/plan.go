@@ -190,10 +190,12 @@ func (p *planner) decide() (err error) {
 	default:
 		p.Steps = []string{"This node is already recovered."}
 	}
-	if err == nil && p.Action != None && p.node.Trace != "" {
-		if file := recording.Remaining(p.node.Host.OrOS().FS, p.node.Trace); file != "" {
-			err = fmt.Errorf("%s: a trace cannot continue across a recovery: move it away, with all its files", file)
-		}
+	if err != nil || p.Action == None || p.node.Trace == "" {
+		return err
+	}
+	file, err := recording.Remaining(p.node.Host.OrOS().FS, p.node.Trace)
+	if file != "" {
+		return fmt.Errorf("%s: a trace cannot continue across a recovery: move it away, with all its files", file)
 	}
 	return err
 }

@@ -246,7 +246,7 @@ func (f tolerantFile) ReadAt(b []byte, at int64) (int, error) {
 	for n = 0; n < len(b); {
 		pos := at + int64(n)
 		block := b[n:min(len(b), n+blockSize-int(pos%blockSize))]
-		got, err := f.File.ReadAt(block, pos)
+		got, err := fs.ReadAt(f.File, block, pos)
 		if fs.IsUnreadable(err) {
 			for i := range block {
 				block[i] = 0xff

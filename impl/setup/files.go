@@ -145,13 +145,28 @@ func (f *files) Rename(from, to string) error {
 	dir, meta, _ := f.of(to)
 	switch {
 	case f.part(from):
-		b, _, err := metadata.ReadZero(f.FS, f.dirs[0])
+		b, err := readBack(func() (metadata.Bootstrap, error) {
+			b, _, err := metadata.ReadZero(f.FS, f.dirs[0])
+			return b, err
+		})
 		zero := FileOf(b.Records, err)
 		f.r.Record(setup.Event{Concern: setup.Bootstrap, Action: "RenameZero", Zero: &zero})
 	case meta:
 		f.name(dir, !f.flushed[from])
 	}
 	return nil
+}
+
+// readBack reads what the node has just written. One failed call must not make the recording describe a file as unreadable.
+func readBack[T any](read func() (T, error)) (content T, err error) {
+	const attempts = 4
+	for range attempts {
+		content, err = read()
+		if !fs.IsInconclusive(err) {
+			break
+		}
+	}
+	return content, err
 }
 
 // name records that a directory's meta.properties was replaced.
@@ -161,7 +176,7 @@ func (f *files) name(dir int, unflushed bool) {
 	}
 	f.named[dir] = true
 	d := metaprops.Dir{Path: f.dirs[dir]}
-	d.Properties, d.Err = metaprops.Read(f.FS, d.Path)
+	d.Properties, d.Err = readBack(func() (metaprops.Properties, error) { return metaprops.Read(f.FS, d.Path) })
 	d.Formatted = d.Err == nil
 	m := MetaOf(d)
 	m.Unflushed = unflushed

@@ -68,7 +68,7 @@ func (r *Reader) Voters() []log.Voter { return r.voters }
 
 // ReadAt reads raw bytes for a FetchSnapshot response; the receiving replica validates them. It implements
 // [io.ReaderAt].
-func (r *Reader) ReadAt(p []byte, pos int64) (int, error) { return r.file.ReadAt(p, pos) }
+func (r *Reader) ReadAt(p []byte, pos int64) (int, error) { return fs.ReadAt(r.file, p, pos) }
 
 // Close closes the file.
 func (r *Reader) Close() error { return r.file.Close() }

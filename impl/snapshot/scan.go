@@ -167,7 +167,7 @@ func (s *scanner) fill() error {
 		s.buf = grown
 	}
 	want := s.buf[have:min(int64(len(s.buf)), s.size-s.pos)]
-	if n, err := s.file.ReadAt(want, s.pos+int64(have)); n < len(want) {
+	if n, err := fs.ReadAt(s.file, want, s.pos+int64(have)); n < len(want) {
 		err = fmt.Errorf("read %s: %d of %d bytes at %d: %w", s.name, n, len(want), s.pos+int64(have), err)
 		if errors.Is(err, io.EOF) || fs.IsUnreadable(err) {
 			return fmt.Errorf("%w: %w", &CorruptError{File: s.name, Pos: s.pos, Reason: "the batches cannot be read"}, err)

@@ -375,6 +375,19 @@ func TestSeam(t *testing.T) {
 	}
 }
 
+// TestNoErrorCountsAsAbsent keeps the shipped programs from the function that drops the error.
+func TestNoErrorCountsAsAbsent(t *testing.T) {
+	t.Chdir(root)
+	for _, f := range append(sources(t, "impl", parser.SkipObjectResolution), sources(t, "cmd/kraftd", parser.SkipObjectResolution)...) {
+		ast.Inspect(f.file, func(n ast.Node) bool {
+			if selector, ok := n.(*ast.SelectorExpr); ok && types.ExprString(selector) == "fs.Exists" {
+				t.Errorf("%s uses fs.Exists, which takes an error for a missing file: use fs.Has", f.at(n))
+			}
+			return true
+		})
+	}
+}
+
 type source struct {
 	name, pkg string // relative to the module
 	file      *ast.File

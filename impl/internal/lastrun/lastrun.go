@@ -153,6 +153,8 @@ func (r *Run) readState() (state *smallfile.State, err error) {
 	if _, err := r.fsys.List(path.Join(r.logDir, smallfile.StateFile)); err == nil {
 		r.Barred = true
 		return state, nil
+	} else if fs.IsInconclusive(err) {
+		return nil, err
 	}
 	former, err := smallfile.ReadState(r.fsys, r.logDir)
 	if former != nil && (state == nil || former.Incarnation > state.Incarnation) {

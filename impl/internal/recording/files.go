@@ -48,8 +48,12 @@ func isMistake(err error) bool {
 
 // probe checks that a recording can be written at path. It changes no existing file, which may be in use.
 func probe(fsys fs.FS, path string, mustBeNew bool) error {
-	if mustBeNew && fs.Exists(fsys, path) {
-		return fmt.Errorf("%s: %w", path, fs.ErrExist)
+	if mustBeNew {
+		if exists, err := fs.Has(fsys, path); exists {
+			return fmt.Errorf("%s: %w", path, fs.ErrExist)
+		} else if fs.IsInconclusive(err) {
+			return err
+		}
 	}
 	f := files{fsys: fsys, path: path}
 	defer f.close()
@@ -58,16 +62,22 @@ func probe(fsys fs.FS, path string, mustBeNew bool) error {
 }
 
 // Remaining returns a file of the recording at path, or "" if it has none.
-func Remaining(fsys fs.FS, path string) string {
-	if fs.Exists(fsys, path) {
-		return path
+func Remaining(fsys fs.FS, path string) (string, error) {
+	exists, err := fs.Has(fsys, path)
+	if exists {
+		return path, nil
 	}
 	f := files{fsys: fsys, path: path}
-	f.findRotated() // a directory that cannot be read cannot be continued either
-	if len(f.rotated) == 0 {
-		return ""
+	if err == nil {
+		err = f.findRotated()
 	}
-	return event.RotatedName(path, f.rotated[0].number)
+	switch {
+	case fs.IsInconclusive(err): // a recording in a forbidden directory cannot be continued
+		return "", err
+	case len(f.rotated) == 0:
+		return "", nil
+	}
+	return event.RotatedName(path, f.rotated[0].number), nil
 }
 
 // identify opens or creates the current file.

@@ -68,7 +68,11 @@ func (s *Supervisor) Decide(ctx context.Context, c Creation) (*Decision, error) 
 	d.HasRun, d.LeftoverVote = c.Past.HasRun, c.Past.Vote != ""
 	properties := path.Join(s.cfg.Dir, metaprops.FileName)
 	err := e.poll(ctx, func(round []answer) (waitsFor string, err error) {
-		if fs.Exists(s.cfg.System().FS, properties) { // the guard does not notice files that are put beside the lock
+		isFilled, err := fs.Has(s.cfg.System().FS, properties)
+		if err != nil {
+			return "", err
+		}
+		if isFilled { // the guard does not notice files that are put beside the lock
 			return "", cmp.Or(s.guards.check(properties), fmt.Errorf("%s %w", properties, ErrFilled))
 		}
 		d.Answers = nil

@@ -124,7 +124,11 @@ func (g *guard) lock() (unlock func(), err error) {
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if found, _ := readMark(g.system.FS, g.dir); found != g.mark {
+	found, err := readMark(g.system.FS, g.dir)
+	if err != nil {
+		return nil, err
+	}
+	if found != g.mark {
 		g.mark = noMark // the path may have been unmounted since beginStart
 	}
 	g.opened.Store(locked)

@@ -19,11 +19,11 @@ type mark string
 
 const noMark mark = ""
 
-// readMark returns noMark for a file that is missing or unreadable. It fails only for a shortage.
+// readMark returns noMark for a file that is missing or unreadable. It fails if the call says nothing about the file.
 func readMark(fsys fs.FS, dir string) (mark, error) {
 	text, err := fs.ReadFile(fsys, path.Join(dir, MarkFile))
-	if err != nil {
-		return noMark, onlyShortage(err)
+	if fs.IsInconclusive(err) {
+		return noMark, err
 	}
 	return mark(text), nil
 }
