@@ -133,14 +133,10 @@ func (r *Replica) handleBeginQuorumEpochRequest(in *Input) {
 	r.respond(actHandleBeginQuorumEpochRequest, in, &answer)
 }
 
-func (r *Replica) handleBeginQuorumEpochResponse(in *Input, p *peer, changed bool) {
-	m := in.Message
-	if r.role != Leader || m.Epoch != r.epoch {
-		if changed {
-			r.done(actHandleBeginQuorumEpochResponse, in)
-		}
-		return
-	}
+// handleBeginQuorumEpochResponse notes that a voter follows this leader. A change of role forgets the request, and handleResponse
+// has dealt with any other epoch.
+func (r *Replica) handleBeginQuorumEpochResponse(in *Input, p *peer) {
+	r.assert(r.role == Leader, "awaited a response to BeginQuorumEpoch without being the Leader")
 	r.confirmRead(p)
 	r.awaitLater(p)
 	r.noteReceiving(p.voter, in.Size)

@@ -290,13 +290,13 @@ func (r *Replica) handleResponse(in *Input) {
 	case Vote:
 		r.handleVoteResponse(in, &answered, role != r.role)
 	case BeginQuorumEpoch:
-		r.handleBeginQuorumEpochResponse(in, &answered, role != r.role)
+		r.handleBeginQuorumEpochResponse(in, &answered)
 	case EndQuorumEpoch:
 		r.handleEndQuorumEpochResponse(in, &answered, role != r.role)
 	case Fetch:
 		r.handleFetchResponse(in, &answered, role != r.role)
 	case FetchSnapshot:
-		r.handleFetchSnapshotResponse(in, &answered, role != r.role)
+		r.handleFetchSnapshotResponse(in, &answered)
 	}
 }
 
@@ -387,15 +387,12 @@ func (r *Replica) electionBackoff() Ticks {
 	return min(Ticks(100*r.random(n)), r.cfg.ElectionBackoffMax)
 }
 
-// random returns a number below n (splitmix64, seeded by the configuration).
+// random returns a number below n, which must be positive (splitmix64, seeded by the configuration).
 func (r *Replica) random(n uint64) uint64 {
 	r.rng += 0x9e3779b97f4a7c15
 	z := r.rng
 	z = (z ^ z>>30) * 0xbf58476d1ce4e5b9
 	z = (z ^ z>>27) * 0x94d049bb133111eb
 	z ^= z >> 31
-	if n == 0 {
-		return 0
-	}
 	return z % n
 }

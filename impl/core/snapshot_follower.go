@@ -54,16 +54,11 @@ func (r *Replica) sendFetchSnapshot(p *peer) {
 // handleFetchSnapshotResponse stores a chunk, and starts verification after the last one. A response
 // that does not match the request ends the transfer, and the next fetch restarts it. Kafka stops in that
 // case, but a peer must not be able to stop a replica. (KafkaRaftClient.handleFetchSnapshotResponse)
-func (r *Replica) handleFetchSnapshotResponse(in *Input, p *peer, changed bool) {
+func (r *Replica) handleFetchSnapshotResponse(in *Input, p *peer) {
 	m, s := in.Message, &r.receiving
-	if r.role != Follower || r.leader != p.id || s.id == NoSnapshot {
-		if changed {
-			r.done(actHandleFetchSnapshotResponse, in)
-		} else {
-			r.backOff(r.peer(p.id))
-		}
-		return
-	}
+	// A change of role forgets the request, and nothing else ends a transfer while one is in flight.
+	r.assert(r.role == Follower && r.leader == p.id, "awaited a chunk from a replica that is not the leader")
+	r.assert(s.id != NoSnapshot, "awaited a chunk without a transfer")
 	r.assert(!s.verifying, "a chunk arrived while the snapshot was being verified")
 	r.assert(r.log.settled(), "requested a snapshot while the log was not durable")
 	r.persist() // persist the epoch before storing its records

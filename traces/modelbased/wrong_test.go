@@ -27,16 +27,19 @@ type situation struct {
 	hasPreVote, isDynamic, isVoter                        bool
 	knowsLeader, hasVoted, hasFetched, hasFloor, asksEnd  bool
 	hasRecords, hasCommitted, hasTwoEpochs, hasNewVoters  bool
+	hasHeardAll                                           bool
 	hasSnapshot, isTrimmed, receivesSnapshot, hasReceived bool
 }
 
 func (c *cluster) situationOf(r *kraft.Replica) situation {
+	isSilent := func(other *member) bool { return other.id != r.ID && r.End[other.id.Index()] == kraft.Unknown }
 	return situation{
 		role: r.Role, hasPreVote: r.Version&kraft.PreVote != 0, isDynamic: c.ctx.Dynamic, isVoter: c.ctx.IsVoter(r),
 		knowsLeader: r.Election.Leader != kraft.Nobody, hasVoted: r.Election.Voted != kraft.Nobody, hasFetched: r.HasFetched,
 		hasFloor: r.HasFloor(), asksEnd: r.AsksEnd(),
 		hasRecords: r.Log.End() > 0, hasCommitted: r.HighWatermark > 0,
 		hasTwoEpochs: r.Log.End() > 0 && r.Log.At(0).Epoch != r.Log.LastEpoch(), hasNewVoters: c.ctx.VoterSet(r) != c.ctx.Voters,
+		hasHeardAll: r.Role == kraft.Leader && !slices.ContainsFunc(c.members, isSilent),
 		hasSnapshot: r.Snapshots.Latest().End > 0, isTrimmed: r.LogStart > 0,
 		receivesSnapshot: r.Fetching.Snapshot.End > 0, hasReceived: r.Fetching.Position > 0,
 	}
