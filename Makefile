@@ -51,7 +51,8 @@ endif
 	$(call brief,fresh runs of the core with voter changes,bin/tracegen sim -check -members -seeds 1-40 -parallel 2 -shrink 0 -out out/check/members)
 	$(call brief,fresh runs of kraftd and embedded nodes,bin/tracegen sim -programs all -check -all-met -seeds 1-18 -parallel 2 -shrink 0 -out out/check)
 	$(call brief,fresh runs with damaged disks,bin/tracegen sim -programs all -check -all-met -damage -ticks 15000 -seeds 1-18 -parallel 2 -shrink 0 -out out/check/damage)
-	$(call brief,time without service after faults,TESTLEVEL=quick go test -vet=off -count=1 -run '^TestTable' ./internal/simulation/outages)
+	$(call brief,fresh runs with failing calls,bin/tracegen sim -programs all -check -all-met -failing-calls -seeds 1-18 -parallel 2 -shrink 0 -out out/check/calls)
+	$(call brief,fresh runs with changed volumes,bin/tracegen sim -programs volumes -check -all-met -seeds 1-28 -parallel 2 -shrink 0 -out out/check/volumes)
 	$(call brief,recorded runs,bin/quorate trace check -hidden 0 traces/recorded)
 	$(call brief,recorded histories,bin/quorate history check traces/recorded)
 ifndef BOTH

@@ -137,6 +137,9 @@ func (s *simulation) runPrograms(out string, base sim.Config, seeds [][2]uint64,
 	if s.damage {
 		expected = programs.ExpectedOfDamage(isCampaign)
 	}
+	if s.failingCalls { // the nodes restart too often for the other goals
+		expected = programs.ExpectedOfFailingCalls(p.names)
+	}
 	if isCampaign && s.hostile && !s.damage {
 		expected = append(expected, programs.ExpectedPaths(p.names)...)
 	}

@@ -55,12 +55,12 @@ func (d *discovery) join(ctx context.Context, deadline time.Time) {
 }
 
 // controller creates the node's state machine.
-func (d *discovery) controller(decided func(waited, took time.Duration)) *controller.Controller {
+func (d *discovery) controller(legacy controller.Legacy, decided func(waited, took time.Duration)) *controller.Controller {
 	o := d.o
 	cfg := controller.Config{
 		Node: int32(o.node.ID), ClusterID: o.node.ClusterID, Nodes: o.node.Voters, Voters: d.voters, Learn: d.learn, Decided: decided,
 		StableFeatures: o.file == nil || !o.file.UnstableFeatures,
-		Trace:          o.setup, Legacy: o.legacy(), ZeroName: filepath.Join(o.node.Dir, metadata.LogDir, metadata.ZeroID.FileName()),
+		Trace:          o.setup, Legacy: legacy, ZeroName: filepath.Join(o.node.Dir, metadata.LogDir, metadata.ZeroID.FileName()),
 	}
 	if o.file == nil {
 		return controller.New(cfg)
@@ -196,11 +196,11 @@ func (d *discovery) late() error {
 var ErrNotAdmitted = errors.New("not admitted to the cluster in time (initial.broker.registration.timeout.ms)")
 
 // legacy reads the bootstrap.checkpoint file that Kafka 4.3 and earlier write. An unreadable file is an error only
-// if it is needed.
-func (o *options) legacy() controller.Legacy {
+// if it is needed. A failed call is one at once, since it does not even show that the file exists.
+func (o *options) legacy() (controller.Legacy, error) {
 	b, ok, err := metadata.ReadLegacy(o.host().FS, o.node.Dir)
-	if !ok && err == nil {
-		return controller.Legacy{}
+	if !ok && err == nil || fs.IsInconclusive(err) {
+		return controller.Legacy{}, err
 	}
-	return controller.Legacy{Name: b.File, Records: b.Records, Err: err}
+	return controller.Legacy{Name: b.File, Records: b.Records, Err: err}, nil
 }

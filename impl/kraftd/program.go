@@ -136,7 +136,11 @@ func (p *program) Prepare(ctx context.Context) (cfg node.Config, err error) {
 	p.discovery = &discovery{log: p.log, o: p.options, begun: make(chan struct{})}
 	// With the provisional client protocol, the node replicates plain values. Otherwise it runs a controller.
 	if p.node.ClientListen == "" {
-		c := p.discovery.controller(p.tracker.Decided)
+		legacy, err := p.legacy()
+		if err != nil {
+			return p.node, err
+		}
+		c := p.discovery.controller(legacy, p.tracker.Decided)
 		p.discovery.controllers, p.node.Machine, p.node.Service = c, c, c
 		p.node.Core.ReturnReads = true // the controller then confirms them itself
 		p.node.SASL = withCredentials(p.node.SASL, c)

@@ -9,10 +9,11 @@ import (
 
 // end returns the possible states after a process ends, with or without a power loss, and with up to the allowed
 // number of unrecorded disk steps.
-func (v *validator) end(states []*state) (list []*state) {
+func (v *validator) end(n *node) (list []*state) {
+	states := n.states
 	for range v.opt.Hidden {
 		for _, s := range states {
-			states = bounded(append(states, v.unrecorded(s)...))
+			states = bounded(append(states, v.unrecorded(n, s)...))
 		}
 		states = fewest(states)
 	}
@@ -33,7 +34,7 @@ func bounded(states []*state) []*state {
 }
 
 // unrecorded returns the possible states after one unrecorded disk step.
-func (v *validator) unrecorded(s *state) (list []*state) {
+func (v *validator) unrecorded(n *node, s *state) (list []*state) {
 	try := func(step func(s *state) bool) {
 		if now := s.clone(); step(now) {
 			now.hidden++
@@ -67,14 +68,21 @@ func (v *validator) unrecorded(s *state) (list []*state) {
 			return s.nodes(d, func(n *clusterid.Node) bool { return v.ids.FlushMeta(n, min(d, 1)) })
 		})
 	}
-	for _, remove := range []func(*bootstrap.Controller) bool{v.boot.DeleteZero, v.boot.DeleteLegacy} {
-		try(func(s *state) bool {
-			w := s.controller()
-			ok := remove(&w.Controller)
-			s.take(w.Controller)
-			return ok
-		})
-	}
+	try(func(s *state) bool {
+		w := s.controller()
+		if n.replica != nil {
+			w.allowForInstall(n.replica)
+		}
+		ok := v.boot.DeleteZero(&w.Controller)
+		s.take(w.Controller)
+		return ok
+	})
+	try(func(s *state) bool {
+		w := s.controller()
+		ok := v.boot.DeleteLegacy(&w.Controller)
+		s.take(w.Controller)
+		return ok
+	})
 	return list
 }
 

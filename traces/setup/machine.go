@@ -259,12 +259,19 @@ func (v *validator) deleteZero(n *node, s *state, e *event.Event) {
 	switch tied := n.replica.tied(e.Inc, e.After); {
 	case tied && n.replica.logStart == 0:
 		w.LogStart = 0
-	case tied && w.Snap == 0 && n.replica.installed: // the state machine has yet to load that snapshot
-		w.others(earlier)
-		w.Snap, w.LogStart, w.SnapVersion, w.SnapRest = w.at, w.at, bootstrap.Default, bootstrap.Default
+	case tied:
+		w.allowForInstall(n.replica)
 	}
 	v.enabled(e, v.onController(bootstrap.DeleteZero, &w.Controller, v.boot.DeleteZero))
 	s.take(w.Controller)
+}
+
+// allowForInstall adds a snapshot that the replica has installed, and that the state machine has yet to load.
+func (w *view) allowForInstall(r *replica) {
+	if w.Snap == 0 && r.installed {
+		w.others(earlier)
+		w.Snap, w.LogStart, w.SnapVersion, w.SnapRest = w.at, w.at, bootstrap.Default, bootstrap.Default
+	}
 }
 
 func (v *validator) deleteLegacy(_ *node, s *state, e *event.Event) {

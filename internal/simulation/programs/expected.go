@@ -192,3 +192,12 @@ func Expected(names []string, campaign bool) []string {
 	}
 	return keys
 }
+
+// ExpectedOfFailingCalls returns what 18 runs of some programs with failing calls reach.
+func ExpectedOfFailingCalls(programs []string) []string {
+	keys := []string{"action: a call of a disk fails", "excuse: disk-error", ValidatedEvents, linearizable}
+	if slices.Contains(programs, "disk") {
+		keys = append(keys, "excuse: machine-error", "checked: failed snapshot is not kept")
+	}
+	return keys
+}

@@ -2,11 +2,11 @@ package simcluster
 
 import (
 	"context"
-	"io"
 	"log/slog"
+	"time"
 
+	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/node"
-	"github.com/quorate/quorate/impl/replicated"
 )
 
 // In a network that reuses addresses, an outdated name leads to another node, which responds. That may be a member of this
@@ -28,38 +28,46 @@ func (c *Cluster) rollingMove() Action {
 			if hasNeighbours {
 				c.startNeighbour(n.ID)
 			}
+			c.keepProbing(cacheTime)
 			c.Await(n)
 		}
 		c.Sleep(cacheTime)
 	}}
 }
 
+// keepProbing makes calls at every node for some time, so that each forwards some while names are outdated.
+func (c *Cluster) keepProbing(d time.Duration) {
+	until := c.Now() + d
+	for _, n := range c.Nodes {
+		c.Go(func() {
+			for ; c.Now() < until && !c.Calm(); c.Sleep(c.Unit / 4) {
+				c.Probe(n) // it may well fail now
+			}
+		})
+	}
+}
+
 // startNeighbour starts the only node of another cluster, at the address that was given up last. It runs until the end.
 func (c *Cluster) startNeighbour(id int) {
 	neighbour := Node{Name: c.newName()}
 	p := c.Start(c.World.NewComputer(neighbour.Name))
-	cfg := replicated.Config{
-		ID: id, Dir: DataDir, Addr: neighbour.Addr(), Bootstrap: true, Machine: stateless{},
-		Logger: slog.New(slog.DiscardHandler),
-		Tune:   func(cfg *node.Config) { cfg.Host = p.Host },
+	cfg := node.Config{
+		ID: core.ReplicaID(id), ClusterID: "neighbour", Dir: DataDir, Listen: neighbour.Addr(),
+		Voters: []node.Voter{{ID: core.ReplicaID(id), Addr: neighbour.Addr()}},
+		Host:   p.Host, Logger: slog.New(slog.DiscardHandler),
+		OnCall: func(_ context.Context, request []byte) []byte {
+			if isMeantForMember := len(request) > 0; isMeantForMember { // an empty one asks who is there
+				c.Locked(func() { c.Failf("misdirected", "a call for node %d has reached another cluster's node", id) })
+			}
+			return nil
+		},
 	}
-	c.Must(c.CallIn(p, 0, func(ctx context.Context) error {
-		opened, err := replicated.Open(ctx, cfg)
+	c.Must(c.CallIn(p, 0, func(context.Context) error {
+		started, err := node.Start(cfg)
 		if err == nil {
-			context.AfterFunc(p.Context, func() { opened.Close() })
+			context.AfterFunc(p.Context, func() { started.Close() })
 		}
 		return err
 	}))
 	c.Counts["action: another cluster's node takes an address"]++
-}
-
-// stateless is a neighbour's machine.
-type stateless struct{}
-
-func (stateless) Apply([]byte) []byte     { return nil }
-func (stateless) Query([]byte) []byte     { return nil }
-func (stateless) Restore(io.Reader) error { return nil }
-
-func (stateless) Snapshot() (func(io.Writer) error, error) {
-	return func(io.Writer) error { return nil }, nil
 }

@@ -115,7 +115,7 @@ func (e *Program) recover(r simcluster.Random, sources []*source) *source {
 	c.Until("restore", func() error {
 		err := e.restore(first, sources[0])
 		switch {
-		case err == nil || errors.Is(err, simcluster.ErrInterrupted):
+		case err == nil || errors.Is(err, simcluster.ErrInterrupted) || errors.Is(err, errStorage):
 		case sources[0].damaged && errors.Is(err, replicated.ErrLoss):
 			sources = append(sources[1:], &source{files: sources[0].files, changes: sources[0].changes, damaged: true, acceptLoss: true})
 		case sources[0].damaged && (errors.Is(err, recovery.ErrNoRecords) || simcluster.CausedBy(err, simcluster.Is[*replicated.ShortSourceError])):
