@@ -114,7 +114,7 @@ func (s simulator) run(t *testing.T, defect string, damage bool, seed int) (fail
 func seedsOfCheck(t *testing.T) (ordinary, damage int) {
 	makefile, err := os.ReadFile(filepath.Join(root(t), "Makefile"))
 	require.NoError(t, err)
-	lines := regexp.MustCompile(`sim -programs all .* -seeds 1-(\d+) .* -out out/check`).FindAllSubmatch(makefile, -1)
+	lines := regexp.MustCompile(`sim -programs all .* -seeds 1-(\d+) .* -out out/check(/damage)?\)`).FindAllSubmatch(makefile, -1)
 	require.Len(t, lines, 2)
 	fmt.Sscan(string(lines[0][1]), &ordinary)
 	fmt.Sscan(string(lines[1][1]), &damage)

@@ -42,7 +42,7 @@ func TestNoFaultIsStale(t *testing.T) {
 
 	for name, list := range map[string][]Defect{
 		"Core": Core, "publishedFaults": publishedFaults, "subjectFaults": subjectFaults, "negatedRows": negatedRows,
-		"floorDefects": floorDefects, "walkFaults": walkFaults,
+		"floorDefects": floorDefects, "walkFaults": walkFaults, "fileFaults": fileFaults,
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, d := range list {

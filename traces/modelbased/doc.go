@@ -24,9 +24,14 @@
 // epochs, its snapshots, the votes that it has counted, and a leader's view of logs and reads. fields_test.go fails for a
 // field that is neither compared nor listed there with a reason.
 //
+// Timers are compared too (timer_test.go): a core must restart the timer of its role exactly if the specification does.
+//
 // In each state of a replica, its core is also asked for every action that the specification forbids, and its timers
 // expire. So each guard is seen both to allow and to refuse, or coverage_test.go says why it cannot. For a step that the
 // core takes by itself, a refusal means only that it was not taken in a state where the guard was false.
+//
+// In each kind of state, a core also gets input that the specification does not have, and must refuse it (wrong_test.go).
+// bugs_test.go measures which of the specification's known bugs would change a step of these walks.
 //
 // Simulation (impl/sim) covers long runs but misses corner cases. This package covers every case of a small model.
 package modelbased

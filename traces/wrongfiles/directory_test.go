@@ -19,6 +19,8 @@ import (
 const (
 	dir       = "/log"
 	timestamp = 1_700_000_000_000
+	// producersFile is one that only Kafka writes.
+	producersFile = "00000000000000000002.snapshot"
 )
 
 // config is that of the only static voter. Each segment has about two batches.
@@ -34,6 +36,12 @@ var directories = map[string]func(*writer){
 		w.elect(1)
 		w.append("a", "bc")
 		w.store(quorumstate.Config{Voters: []int32{1}}, quorumstate.Election{Epoch: 2, Leader: quorumstate.None, Voted: 1})
+	},
+	"last used by Kafka": func(w *writer) {
+		w.elect(1)
+		w.append("a")
+		w.store(quorumstate.Config{Voters: []int32{1}}, quorumstate.Election{Epoch: 1, Leader: 1, Voted: quorumstate.None})
+		require.NoError(w.t, fs.WriteFile(w.disk, path.Join(dir, producersFile), []byte{0, 1}))
 	},
 	"dynamic and trimmed": func(w *writer) {
 		w.elect(1, log.KRaftVersionControl(1), voters(1))

@@ -20,6 +20,7 @@ import (
 const (
 	lengthAt     = 8
 	epochAt      = 12
+	magicAt      = 16
 	checksumAt   = 17
 	attributesAt = 21
 	controlFlag  = 0x20

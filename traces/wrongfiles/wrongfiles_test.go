@@ -25,6 +25,14 @@ func (f file) hasBatches() bool {
 	return path.Ext(f.name) == segmentSuffix || path.Ext(f.name) == snapshotSuffix
 }
 
+// batchOf returns where the batch with a byte begins, or 0 in a file without batches.
+func (f file) batchOf(at int) (begin int) {
+	for f.hasBatches() && begin+batchSize(f.content[begin:]) <= at {
+		begin += batchSize(f.content[begin:])
+	}
+	return begin
+}
+
 // filesOf returns the files of a directory, in the order of their names.
 func filesOf(t *testing.T, disk fs.FS) (files []file) {
 	names, err := disk.List(dir)
@@ -40,17 +48,19 @@ func filesOf(t *testing.T, disk fs.FS) (files []file) {
 // edit is a wrong content of a file.
 type edit struct {
 	what    string
-	content []byte
+	content []byte // nil if the file is missing
 	// isPlausible is set if no checksum shows the edit, so that a reader may believe it.
 	isPlausible bool
 }
 
-// edits returns all edits of a file.
-func edits(f file) []edit {
+// edits returns all edits of a file. A batch's checksum omits its epoch, so that is protected only if the log knows its epochs.
+func edits(f file, knowsEpochs bool) []edit {
 	lacksChecksum := f.name == quorumstate.FileName
-	all := []edit{{"one more byte", append(slices.Clone(f.content), '0'), lacksChecksum}}
+	all := []edit{{"one more byte", append(slices.Clone(f.content), '0'), lacksChecksum}, {"missing", nil, false}}
 	for at, was := range f.content {
 		all = append(all, edit{fmt.Sprintf("cut at byte %d", at), f.content[:at], lacksChecksum})
+		batch := f.batchOf(at)
+		isInEpoch := f.hasBatches() && batch+epochAt <= at && at < batch+magicAt
 		// These make a number a little larger, negative or zero, in binary or in text.
 		for _, value := range []byte{was + 1, was ^ 0x80, 0, '-'} {
 			if value == was {
@@ -58,9 +68,9 @@ func edits(f file) []edit {
 			}
 			what, content := fmt.Sprintf("byte %d from %#x to %#x", at, was, value), slices.Clone(f.content)
 			content[at] = value
-			all = append(all, edit{what, content, lacksChecksum})
-			if sealed := seal(f, content, at); sealed != nil {
-				all = append(all, edit{what + ", with a new checksum", sealed, true})
+			all = append(all, edit{what, content, lacksChecksum || isInEpoch && !knowsEpochs})
+			if f.hasBatches() && at >= batch+attributesAt {
+				all = append(all, edit{what + ", with a new checksum", sealed(content, batch), true})
 			}
 		}
 	}
@@ -69,22 +79,12 @@ func edits(f file) []edit {
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// seal returns an edited file with a new checksum for the batch that has the edited byte, or nil if no checksum covers that byte.
-func seal(original file, edited []byte, at int) []byte {
-	if !original.hasBatches() {
-		return nil
-	}
-	begin := 0
-	for begin+batchSize(original.content[begin:]) <= at {
-		begin += batchSize(original.content[begin:])
-	}
-	if at < begin+attributesAt {
-		return nil
-	}
-	sealed := slices.Clone(edited)
-	batch := sealed[begin : begin+batchSize(sealed[begin:])]
+// sealed returns a file's content with a new checksum for the batch that begins at a position.
+func sealed(content []byte, begin int) []byte {
+	content = slices.Clone(content)
+	batch := content[begin : begin+batchSize(content[begin:])]
 	binary.BigEndian.PutUint32(batch[checksumAt:], crc32.Checksum(batch[attributesAt:], castagnoli))
-	return sealed
+	return content
 }
 
 // subject is a directory as it was written.
@@ -97,7 +97,12 @@ type subject struct {
 // judge starts a replica on the directory with one edit, and reports whether it refuses that. An error is a wrong reading.
 func (s *subject) judge(index int, e edit) (isRefused bool, err error) {
 	disk := s.disk.Clone()
-	if err := fs.WriteFile(disk, path.Join(dir, s.files[index].name), e.content); err != nil {
+	if name := path.Join(dir, s.files[index].name); e.content == nil {
+		err = disk.Remove(name)
+	} else {
+		err = fs.WriteFile(disk, name, e.content)
+	}
+	if err != nil {
 		return false, err
 	}
 	read, refusal := start(disk)
@@ -129,13 +134,15 @@ func TestWrongFiles(t *testing.T) {
 			var err error
 			s.written, err = start(s.disk.Clone())
 			require.NoError(t, err)
-			isRefused, err := s.judge(0, edit{content: s.files[0].content, isPlausible: true})
+			isRefused, err := s.judge(0, edit{content: append([]byte{}, s.files[0].content...), isPlausible: true})
 			require.NoError(t, err, "the readers disagree without an edit")
 			require.False(t, isRefused)
 
+			// The log compares its epochs only below its recovery point, which is void once Kafka has used the directory.
+			knowsEpochs := !slices.ContainsFunc(s.files, func(f file) bool { return f.name == producersFile })
 			for i, f := range s.files {
 				tried, refused, wrong := 0, 0, 0
-				for _, e := range edits(f) {
+				for _, e := range edits(f, knowsEpochs) {
 					isRefused, err := s.judge(i, e)
 					tried++
 					if isRefused {

@@ -48,26 +48,48 @@ var walkFaults = []Defect{
 	}},
 }
 
-// TestWalkFaults runs the walk as make check does. That it passes without a fault is a part of make check.
+// fileFaults let a replica believe a wrong file. The test of package wrongfiles must show each.
+var fileFaults = []Defect{
+	{Name: "checksum-ignored", Wrong: "a batch is read in spite of its checksum", Edits: []Edit{
+		{"impl/log/batch.go", "castagnoli); want != have {", "castagnoli); want != have && false {"},
+	}},
+	{Name: "record-offset-ignored", Wrong: "a record's offset is not compared with its place in the batch", Edits: []Edit{
+		{"impl/log/record.go", "if n <= 0 || have != delta {", "if n <= 0 || have != delta && false {"},
+	}},
+	{Name: "text-after-election", Wrong: "quorum-state is believed although more text follows it", Edits: []Edit{
+		{"impl/quorumstate/codec.go", "!errors.Is(err, io.EOF) {", "!errors.Is(err, io.EOF) && false {"},
+	}},
+}
+
 func TestWalkFaults(t *testing.T) {
+	requireTestFails(t, walkFaults, "traces/modelbased", "TestWalk", `model \S+: .*|\S+ never restarts the timer.*`)
+}
+
+func TestFileFaults(t *testing.T) {
+	requireTestFails(t, fileFaults, "traces/wrongfiles", "TestWrongFiles", `.*: it is (accepted|read as).*`)
+}
+
+// requireTestFails runs a test as make check does, and requires a finding with each defect. make check itself shows that it passes
+// without one.
+func requireTestFails(t *testing.T, list []Defect, pkg, test, finding string) {
 	testlevel.Require(t, testlevel.Merge)
-	overlayFile, err := withSwitches(t, walkFaults).Write(root(t), t.TempDir())
+	overlayFile, err := withSwitches(t, list).Write(root(t), t.TempDir())
 	require.NoError(t, err)
-	dir, walk := filepath.Join(root(t), "traces", "modelbased"), filepath.Join(t.TempDir(), "walk")
-	build := exec.Command("go", "test", "-c", "-vet=off", "-overlay", overlayFile, "-o", walk)
+	dir, program := filepath.Join(root(t), pkg), filepath.Join(t.TempDir(), "test")
+	build := exec.Command("go", "test", "-c", "-vet=off", "-overlay", overlayFile, "-o", program)
 	build.Dir = dir
 	output, err := build.CombinedOutput()
 	require.NoError(t, err, "%s", output)
 
-	finding := regexp.MustCompile(`model \S+: .*|\S+ never restarts the timer.*`)
-	for _, d := range walkFaults {
+	for _, d := range list {
 		t.Run(d.Name, func(t *testing.T) {
-			run := exec.Command(walk, "-test.short", "-test.failfast", "-test.run", "TestWalk")
+			run := exec.Command(program, "-test.short", "-test.failfast", "-test.run", test)
 			run.Dir, run.Env = dir, append(os.Environ(), Switch+"="+d.Name, "TESTLEVEL=merge")
 			output, err := run.CombinedOutput()
-			require.Error(t, err, "the walk passes, although %s", d.Wrong)
-			require.Regexp(t, finding, string(output))
-			t.Logf("%.200s", finding.Find(output))
+			require.Error(t, err, "%s passes, although %s", test, d.Wrong)
+			found := regexp.MustCompile(finding).Find(output)
+			require.NotEmpty(t, found, "%s", output)
+			t.Logf("%.200s", found)
 		})
 	}
 }
