@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -54,11 +55,12 @@ func (n *Node) askTimeout() time.Duration {
 	return 2*n.requestTimeout() + time.Duration(n.coreCfg.AppendLinger)*time.Millisecond
 }
 
-// reach connects to a node at addr, or else at another of its addresses, and returns the one that has worked. The error is that
-// of addr.
+// reach connects to a node at addr, or else at another of its addresses, and returns the address that the book then has in its
+// place. The error is that of addr.
 //
 // The fetches cannot be relied on to correct the address book: their connection may date from a time when the address was right.
-// For the same reason, the book moves only to an address that is verified. They would give up that connection for any other.
+// But they give up that connection when the book moves. So it moves only from an address that is shown to be wrong, and only to
+// one that is verified. A failed connection shows nothing, and the alternative may be a removed node with the same id.
 func (n *Node) reach(ctx context.Context, id core.ReplicaID, addr string, timeout time.Duration) (*dial.Conn, string, error) {
 	conn, failure := n.dialNode(ctx, id, addr, timeout)
 	if failure == nil {
@@ -69,11 +71,15 @@ func (n *Node) reach(ctx context.Context, id core.ReplicaID, addr string, timeou
 		if err != nil {
 			continue
 		}
-		if conn.Peer.Node == id {
+		if conn.Peer.Node != id { // Kafka does not identify itself
+			conn.Close()
+			continue
+		}
+		if _, isWrong := errors.AsType[*dial.WrongNodeError](failure); isWrong {
 			n.addresses.Replace(id, addr, other)
 			return conn, other, nil
 		}
-		conn.Close() // Kafka does not identify itself
+		return conn, addr, nil
 	}
 	return nil, "", failure
 }

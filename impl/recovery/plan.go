@@ -224,20 +224,43 @@ func (p *planner) checkNothingToRestore() error {
 		return fmt.Errorf("%s has no records, and gets none from %s: to restore that copy, list the new voters with -voters. "+
 			"If another voter is already recovered, pass its directory to -from", p.dir.path, p.chosen.dir)
 	}
-	if p.Use != "" && !p.own.history.contains(p.chosen.history.end()) {
-		return fmt.Errorf("%s is intact, so it gets no records from %s: to restore that copy, list the new voters with -voters",
+	own, chosen := p.own.history, p.chosen.history
+	hasChosenLog := own.contains(chosen.end()) && chosen.contains(own.end())
+	if p.Use != "" && !hasChosenLog && !p.isRecoveredFromChosen() {
+		return fmt.Errorf("%s is intact, so it does not get the log of %s: to restore that copy, list the new voters with -voters",
 			p.dir.path, p.chosen.dir)
 	}
-	if len(p.Voters) == 0 || p.AcceptLoss {
-		return nil
-	}
-	for _, loss := range p.losses(p.own) {
-		if loss.Committed {
-			return fmt.Errorf("%s is already recovered, but lacks committed records of %s: to restore that copy, run -undo first. "+
-				"To do without them, add -accept-loss", p.dir.path, loss.Copy)
-		}
+	losses := p.losses(p.own)
+	i := slices.IndexFunc(losses, func(loss Loss) bool { return loss.Committed })
+	switch {
+	case i < 0 || p.AcceptLoss && p.isRecovered():
+	case p.isRecovered():
+		return fmt.Errorf("%s is already recovered, but lacks committed records of %s: to restore that copy, run -undo first. "+
+			"To do without them, add -accept-loss", p.dir.path, losses[i].Copy)
+	case p.isOnlyVoter():
+		return fmt.Errorf("%s lacks committed records of %s, and has no other voter to get them from: to restore that copy, add -voters %d",
+			p.dir.path, losses[i].Copy, p.node.ID)
 	}
 	return nil
+}
+
+// isRecovered reports whether the node's log ends with a recovery, after which no leader has been elected.
+func (p *planner) isRecovered() bool {
+	opened := p.own.history.last((*batch).opensEpoch)
+	return opened != nil && opened.recovers()
+}
+
+// isRecoveredFromChosen reports whether the node already has the result of a recovery from the chosen copy.
+func (p *planner) isRecoveredFromChosen() bool {
+	return p.isRecovered() && p.own.history.endFor(p.chosen).compare(p.chosen.history.end()) == 0
+}
+
+func (p *planner) isOnlyVoter() bool {
+	voters := p.contents.static
+	if voters == nil {
+		voters = p.oldVoters()
+	}
+	return slices.Equal(voters, []int32{int32(p.node.ID)})
 }
 
 // adopt copies a log that another voter has recovered.

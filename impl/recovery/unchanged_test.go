@@ -30,7 +30,10 @@ func TestNothingRestoredIsNoSuccess(t *testing.T) {
 		o         Options
 	}{
 		"n1 has no records, and gets none from n2": {o: Options{From: from}},
-		"n1 is intact, so it gets no records":      {own: "e1 v21 +a", o: Options{From: from, Use: "n2"}},
+		"n1 is intact, so it does not get":         {own: "e1 v21 +a", o: Options{From: from, Use: "n2"}},
+		"does not get the log of n2":               {own: "e1 v21 +a +b +c !", o: Options{From: from, Use: "n2"}},
+		"has no other voter to get them from":      {own: "e1 v21 +a", o: Options{From: from}},
+		"n1 is already recovered, but lacks":       {own: "e1 v21 +a", recovered: true, o: Options{From: from}},
 		"but lacks committed records of n2":        {own: "e1 v21 +a", recovered: true, o: Options{From: from, Voters: voters(1)}},
 	} {
 		d := cluster(t, c.own, "e1 v21 +a +b !")

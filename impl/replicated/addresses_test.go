@@ -16,6 +16,8 @@ import (
 // detours redirects the new connections of node 2, as an outdated name does. Its open connections keep working.
 type detours struct {
 	to sync.Map // by address
+	// join lists further addresses for its Config.Join.
+	join []string
 }
 
 func (d *detours) prepare(c *damageable) {
@@ -23,6 +25,7 @@ func (d *detours) prepare(c *damageable) {
 		if cfg.ID != 2 {
 			return
 		}
+		cfg.Join = append(cfg.Join, d.join...)
 		dial := c.processes[2].Host.Dial
 		cfg.Dial = func(ctx context.Context, network, addr string) (net.Conn, error) {
 			if other, ok := d.to.Load(addr); ok {
@@ -70,6 +73,26 @@ func TestForwardedCallsReturnToTheLeader(t *testing.T) {
 	}
 }
 
+const nowhere = "node3.test:2"
+
+func TestForwardedCallsTryTheLeadersOtherAddresses(t *testing.T) {
+	for _, wrong := range []string{"node3.test:1", nowhere} {
+		d := new(detours)
+		d.to.Store("alias.test:1", "node1.test:1")
+		onDamageable(t, 3, d.prepare, func(c *damageable) {
+			c.close(2)
+			d.join = []string{"alias.test:1"}
+			require.NoError(t, c.open(time.Minute, 2))
+			time.Sleep(time.Second)
+			d.to.Store(c.addr(1), wrong)
+			for range 3 {
+				_, err := c.nodes[2].Apply(c.within(time.Second/4), []byte("1"))
+				require.NoError(t, err, wrong)
+			}
+		})
+	}
+}
+
 // The handshake cannot tell the leader from the removed node whose id it has taken over.
 func TestForwardedCallsLeaveARemovedNode(t *testing.T) {
 	d := new(detours)
@@ -83,8 +106,11 @@ func TestForwardedCallsLeaveARemovedNode(t *testing.T) {
 		d.to.Store(successor, c.addr(1))
 		_, err := c.nodes[2].Apply(c.within(time.Second), []byte("1"))
 		require.ErrorContains(t, err, "there is no leader")
-		d.to.Clear()
-		c.add(2, 1)
+
+		d.to.Store(successor, nowhere) // the removed node is an alternative, since Join lists it
+		time.AfterFunc(50*time.Millisecond, d.to.Clear)
+		_, err = c.nodes[2].Apply(c.within(time.Second/2), []byte("1"))
+		require.NoError(t, err)
 	})
 }
 

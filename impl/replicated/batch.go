@@ -16,7 +16,8 @@ type BatchMachine interface {
 // ConcurrentMachine is a machine of any kind whose Query may run while it applies commands, for example on a snapshot of its
 // database. Slow queries then do not delay commands. A query must see all commands that have returned, and no part of another.
 //
-// The other methods never run beside a query. Commands continue while Snapshot or Sync waits for one, but new queries wait.
+// Result, which stands for a command that is replayed, may run beside a query too. The other methods never do.
+// Commands continue while Snapshot or Sync waits for one, but new queries wait.
 type ConcurrentMachine interface {
 	StateMachine
 	// QueriesRunBesideApply only marks the machine, and is never called.

@@ -7,7 +7,7 @@ import "io"
 //
 //   - A machine needs no lock. Its methods run one at a time, though not on one goroutine, with two exceptions: queries
 //     overlap with each other, and the function that Snapshot returned overlaps with anything. The queries of a
-//     ConcurrentMachine also overlap with commands.
+//     ConcurrentMachine also overlap with commands, and with Result.
 //   - Each command is applied to the state once, in the order of the log. After a Restore, the commands that follow its snapshot
 //     are applied, even if the machine has seen them before. So a command must have no effect outside the state.
 //   - Snapshot is called when the log has grown, for [Node.Snapshot], and before a repair. If a node executes commands during

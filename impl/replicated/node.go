@@ -127,10 +127,14 @@ func (n *Node) closeWithin(ctx context.Context) error {
 func (n *Node) failure() error {
 	err := n.Err()
 	// errors.Is would also match if the node had failed before, and both errors were joined.
-	if wasOnlyBusy := errors.Unwrap(err) == node.ErrMachineBusy; wasOnlyBusy {
-		return nil
+	wasOnlyBusy := errors.Unwrap(err) == node.ErrMachineBusy
+	switch {
+	case !wasOnlyBusy:
+		return err
+	case n.machineHasReturned.Load() && n.machine.IsBroken():
+		return errors.New("the last call of the state machine has failed after the node had stopped, so its state is invalid")
 	}
-	return err
+	return nil
 }
 
 // Done is closed when the node has stopped, by Close or after a failure.

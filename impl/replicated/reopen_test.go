@@ -79,3 +79,17 @@ func TestTimeoutsOfAnOutageEndWithIt(t *testing.T) {
 		require.Empty(t, n.Status().Trouble)
 	})
 }
+
+func TestCloseReportsALatePanic(t *testing.T) {
+	m := new(faulty)
+	onOneNode(t, m, func(c *damageable, n *replicated.Node) {
+		m.on("Apply", func() error {
+			time.Sleep(time.Minute)
+			panic("late")
+		})
+		n.Apply(c.within(time.Second), []byte("1"))
+		require.ErrorContains(t, n.Close(), "may still be running")
+		time.Sleep(time.Minute)
+		require.ErrorContains(t, n.Close(), "its state is invalid")
+	})
+}

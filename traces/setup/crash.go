@@ -3,17 +3,17 @@ package setup
 import (
 	"github.com/quorate/quorate/spec/bootstrap"
 	"github.com/quorate/quorate/spec/clusterid"
+	event "github.com/quorate/quorate/traces/event/setup"
 )
 
 // This file handles the end of a process.
 
 // end returns the possible states after a process ends, with or without a power loss, and with up to the allowed
-// number of unrecorded disk steps.
-func (v *validator) end(n *node) (list []*state) {
-	states := n.states
+// number of unrecorded disk steps. next is what the following process has found, or nil.
+func (v *validator) end(states []*state, next *event.Found) (list []*state) {
 	for range v.opt.Hidden {
 		for _, s := range states {
-			states = bounded(append(states, v.unrecorded(n, s)...))
+			states = bounded(append(states, v.unrecorded(s, next)...))
 		}
 		states = fewest(states)
 	}
@@ -34,7 +34,7 @@ func bounded(states []*state) []*state {
 }
 
 // unrecorded returns the possible states after one unrecorded disk step.
-func (v *validator) unrecorded(n *node, s *state) (list []*state) {
+func (v *validator) unrecorded(s *state, next *event.Found) (list []*state) {
 	try := func(step func(s *state) bool) {
 		if now := s.clone(); step(now) {
 			now.hidden++
@@ -70,8 +70,8 @@ func (v *validator) unrecorded(n *node, s *state) (list []*state) {
 	}
 	try(func(s *state) bool {
 		w := s.controller()
-		if n.replica != nil {
-			w.allowForInstall(n.replica)
+		if next != nil && next.Snapshot > 0 { // the process may have ended before it recorded that snapshot
+			w.allowForInstall()
 		}
 		ok := v.boot.DeleteZero(&w.Controller)
 		s.take(w.Controller)

@@ -259,16 +259,16 @@ func (v *validator) deleteZero(n *node, s *state, e *event.Event) {
 	switch tied := n.replica.tied(e.Inc, e.After); {
 	case tied && n.replica.logStart == 0:
 		w.LogStart = 0
-	case tied:
-		w.allowForInstall(n.replica)
+	case tied && n.replica.installed:
+		w.allowForInstall()
 	}
 	v.enabled(e, v.onController(bootstrap.DeleteZero, &w.Controller, v.boot.DeleteZero))
 	s.take(w.Controller)
 }
 
 // allowForInstall adds a snapshot that the replica has installed, and that the state machine has yet to load.
-func (w *view) allowForInstall(r *replica) {
-	if w.Snap == 0 && r.installed {
+func (w *view) allowForInstall() {
+	if w.Snap == 0 {
 		w.others(earlier)
 		w.Snap, w.LogStart, w.SnapVersion, w.SnapRest = w.at, w.at, bootstrap.Default, bootstrap.Default
 	}

@@ -38,3 +38,28 @@ func TestSnapshotOfUnknownRecords(t *testing.T) {
 	require.Nil(t, validate(event.Image{Level: 27}, old))
 	require.Contains(t, validate(upgraded, old).Text(), "snapshot.clusterId")
 }
+
+// A process installs a snapshot, deletes its zero checkpoint, and ends before it has recorded either.
+func TestZeroIsGoneOnlyBesideASnapshot(t *testing.T) {
+	const cluster = "4L6g3nShT-eMCtK--X86sw"
+	dirs := []event.Meta{{Form: "V1", Cluster: cluster, Directory: "wFQ-guhvRCSM2RRhNjbR6A"}}
+	validate := func(snapshot int64) *Rejection {
+		events := []event.Event{
+			{Concern: event.ClusterID, Action: "Start", ID: new(cluster), Found: &event.Found{Role: event.StaticVoter, Dirs: dirs, Zero: true}},
+			{Concern: event.ClusterID, Action: "FlushMeta"},
+			{Concern: event.ClusterID, Action: "SetMemory", ID: new(cluster)},
+			{Concern: event.Bootstrap, Action: "Start", Image: new(event.Image), Memory: cluster, Zero: &event.File{Records: 1, Level: 33}},
+		}
+		for i := range events {
+			events[i].V, events[i].Node, events[i].Process, events[i].Seq = 1, 1, 1, int64(i+1)
+		}
+		restart := events[0]
+		restart.Process = 2
+		restart.Found = &event.Found{Role: event.StaticVoter, Dirs: dirs, Log: true, Snapshot: snapshot}
+		result, err := Validate([]Input{Events("node-1", append(events, restart))}, Options{Hidden: 1})
+		require.NoError(t, err)
+		return result.Rejection
+	}
+	require.Nil(t, validate(20))
+	require.Contains(t, validate(0).Text(), "zero checkpoint")
+}

@@ -154,13 +154,13 @@ func (s *Stream) begin(n *streamed, at int) *Rejection {
 	switch {
 	case s.complete && n.states != nil:
 		v.res.Ends++
-		n.states = v.end(&n.node)
+		n.states = v.end(n.states, found)
 		return v.take(&n.node, at)
 	case found == nil: // format
 		n.inc = 0
 	case known && n.closed:
 		v.res.Ends++
-		n.states = v.end(&n.node)
+		n.states = v.end(n.states, found)
 		n.doubt = v.take(&n.node, at)
 		if n.doubt == nil {
 			return nil

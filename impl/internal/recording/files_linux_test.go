@@ -25,9 +25,14 @@ func TestOneWriter(t *testing.T) {
 
 func TestRemaining(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "node-1.events")
-	require.Empty(t, Remaining(fs.OS{}, path))
+	remaining := func() string {
+		name, err := Remaining(fs.OS{}, path)
+		require.NoError(t, err)
+		return name
+	}
+	require.Empty(t, remaining())
 	for _, name := range []string{event.RotatedName(path, 7), path} {
 		require.NoError(t, os.WriteFile(name, nil, 0o600))
-		require.Equal(t, name, Remaining(fs.OS{}, path))
+		require.Equal(t, name, remaining())
 	}
 }

@@ -59,22 +59,6 @@ func (m *Machine) applyOnDisk(offset int64, command []byte) (result []byte, err 
 	return result, err
 }
 
-// pauseForResult keeps the queries of a concurrent machine away from Result, as from any call but a command. The pause lasts
-// until the end of the batch. Otherwise each replayed command could wait for another query.
-func (m *Machine) pauseForResult() {
-	if m.besideQueries && !m.isReplaying {
-		m.isReplaying = true
-		<-m.gate.pause()
-	}
-}
-
-func (m *Machine) endPauseForResult() {
-	if m.isReplaying {
-		m.isReplaying = false
-		m.gate.resume()
-	}
-}
-
 // checkReplayed verifies, before a new command, that the log had a command at the machine's index.
 func (m *Machine) checkReplayed() error {
 	if index := m.Index(); m.last >= 0 && m.last < index {

@@ -146,7 +146,6 @@ type Machine struct {
 	// besideQueries is set if the wrapped machine answers queries while it applies commands. They then pass gate, not guard.
 	besideQueries bool
 	gate          gate
-	isReplaying   bool // see pauseForResult; only the goroutine of the commands uses it
 	// digestMetQueries belongs to the goroutine that takes the digests.
 	digestMetQueries bool
 }
@@ -176,12 +175,6 @@ func (m *Machine) Apply(offset int64, record []byte) error {
 
 // execute executes a command, and returns its Outcome byte followed by its result.
 func (m *Machine) execute(offset int64, command []byte) (result []byte, err error) {
-	if isReplayed := m.disk != nil && offset <= m.Index(); isReplayed {
-		m.pauseForResult()
-		if !m.guard.inBatch {
-			defer m.endPauseForResult()
-		}
-	}
 	err = m.update(func() (err error) {
 		if m.disk != nil {
 			result, err = m.applyOnDisk(offset, bytes.Clone(command))
@@ -209,11 +202,13 @@ func (m *Machine) update(apply func() error) error {
 	return err
 }
 
+// IsBroken reports whether a method of the wrapped machine has failed, so that its state is invalid.
+func (m *Machine) IsBroken() bool { return m.broken.Load() }
+
 // Together calls apply, whose commands then share one lock while no query waits.
 func (m *Machine) Together(apply func() error) error {
 	m.guard.inBatch = true
 	defer m.guard.endBatch()
-	defer m.endPauseForResult()
 	return apply()
 }
 
