@@ -110,7 +110,8 @@ func leaderEnd(r *Replica, m *Msg) Offset {
 	return Beyond
 }
 
-// dropFloor forgets a floor that the log has reached. It ends each step that may bring the two together.
+// dropFloor forgets a floor that the log has reached. It ends each step that may bring the two together. The replica may
+// stand from then on, so one without a leader starts its election timer.
 //
 // Rules:
 //
@@ -118,5 +119,8 @@ func leaderEnd(r *Replica, m *Msg) Offset {
 func (c *Ctx) dropFloor(r *Replica) {
 	if r.HasFloor() && c.Rules.ReachesFloor(r) {
 		r.Floor = Position{}
+		if r.Role == Unattached {
+			c.resetTimer()
+		}
 	}
 }

@@ -99,9 +99,10 @@ var small = []walked{
 	{exchanges("floor-crash", kraft.Model{Voters: 2, Losses: 1, Crashes: 1, Damaged: kraft.JustB}, kraft.JustA), 370},
 	{exchanges("floor-founder", kraft.Model{Voters: 1, Observers: 1, Adds: 1, Losses: 1, Damaged: kraft.JustA}, kraft.JustA), 120},
 	{exchanges("add-pre-votes", kraft.Model{Voters: 2, Observers: 1, PreVote: kraft.All(3), Adds: 1}, kraft.JustA), 2440},
-	{exchanges("late-rival", kraft.Model{
-		Voters: 4, PreVote: kraft.SetOf(kraft.ReplicaC), Silent: kraft.Kinds(kraft.Fetch, kraft.BeginQuorumEpoch),
-	}, kraft.AOrB), 3820},
+	{kraft.Model{
+		Name: "floor-reached-alone", Voters: 2, Epochs: 2, Losses: 1, Resigns: 1, Damaged: kraft.JustB, InFlight: 1, Silent: silent,
+		Stand: kraft.Stand(kraft.JustA, kraft.JustA), Immediate: kraft.AllKinds,
+	}, 3150},
 	{exchanges("rejoin", kraft.Model{
 		Voters: 2, Disks: 1, Removes: 1, Adds: 1, Rejoins: true, Changing: kraft.JustB,
 	}, kraft.JustA, kraft.JustB), 430},

@@ -157,6 +157,13 @@ var wrongRequests = []fault[core.Message]{
 		isOfLeader := oneOf(m.Kind, core.BeginQuorumEpoch, core.EndQuorumEpoch)
 		return isOfLeader && r.Election.Leader != kraft.Nobody && set(&m.From.ID, stranger)
 	}},
+	{"a candidate of an epoch that has a leader", func(m *core.Message, r *kraft.Replica) bool {
+		return m.Kind == core.Vote && r.Election.Leader != kraft.Nobody && set(&m.From.ID, stranger)
+	}},
+	{"a fetch with records of a later epoch", func(m *core.Message, _ *kraft.Replica) bool {
+		m.Epoch++
+		return m.Kind == core.Fetch && set(&m.LastEpoch, m.Epoch)
+	}},
 	{"a vote request for another replica", func(m *core.Message, _ *kraft.Replica) bool {
 		return m.Kind == core.Vote && set(&m.To.ID, stranger)
 	}},

@@ -27,7 +27,7 @@ type situation struct {
 	hasPreVote, isDynamic, isVoter                        bool
 	knowsLeader, hasVoted, hasFetched, hasFloor, asksEnd  bool
 	hasRecords, hasCommitted, hasTwoEpochs, hasNewVoters  bool
-	hasHeardAll                                           bool
+	hasHeardAll, hasVotersInLog                           bool
 	hasSnapshot, isTrimmed, receivesSnapshot, hasReceived bool
 }
 
@@ -39,7 +39,7 @@ func (c *cluster) situationOf(r *kraft.Replica) situation {
 		hasFloor: r.HasFloor(), asksEnd: r.AsksEnd(),
 		hasRecords: r.Log.End() > 0, hasCommitted: r.HighWatermark > 0,
 		hasTwoEpochs: r.Log.End() > 0 && r.Log.At(0).Epoch != r.Log.LastEpoch(), hasNewVoters: c.ctx.VoterSet(r) != c.ctx.Voters,
-		hasHeardAll: r.Role == kraft.Leader && !slices.ContainsFunc(c.members, isSilent),
+		hasVotersInLog: r.Voters != 0, hasHeardAll: r.Role == kraft.Leader && !slices.ContainsFunc(c.members, isSilent),
 		hasSnapshot: r.Snapshots.Latest().End > 0, isTrimmed: r.LogStart > 0,
 		receivesSnapshot: r.Fetching.Snapshot.End > 0, hasReceived: r.Fetching.Position > 0,
 	}
@@ -153,10 +153,11 @@ func onlyRefusal(in *core.Input, ops []core.Op) error {
 		op := &ops[i]
 		m := &op.Message
 		diverges := m.Kind == core.Fetch && m.Diverging != core.NoEpochEnd
+		deniesVote := m.Kind == core.Vote && !m.Granted
 		switch {
 		case op.Kind == core.OpEvent:
 		case op.Kind == core.OpSendRequest && in.Kind == core.InputResponse:
-		case op.Kind == core.OpSendResponse && (m.Error != core.None || diverges):
+		case op.Kind == core.OpSendResponse && (m.Error != core.None || diverges || deniesVote):
 			refusals++
 		case op.Kind == core.OpComplete && op.Client == in.Client && op.Result.Error != core.None:
 			refusals++
