@@ -53,6 +53,7 @@ endif
 	$(call brief,fresh runs of kraftd and embedded nodes,bin/tracegen sim -programs all -check -all-met -seeds 1-18 -parallel 2 -shrink 0 -out out/check)
 	$(call brief,fresh runs with damaged disks,bin/tracegen sim -programs all -check -all-met -damage -ticks 15000 -seeds 1-18 -parallel 2 -shrink 0 -out out/check/damage)
 	$(call brief,fresh runs with failing calls,bin/tracegen sim -programs all -check -all-met -failing-calls -seeds 1-18 -parallel 2 -shrink 0 -out out/check/calls)
+	$(call brief,fresh runs with large data and ageing machines,bin/tracegen sim -programs all -check -hostile -seeds 1-9 -parallel 2 -shrink 0 -out out/check/hostile)
 	$(call brief,fresh runs with changed volumes,bin/tracegen sim -programs volumes -check -all-met -seeds 1-28 -parallel 2 -shrink 0 -out out/check/volumes)
 	$(call brief,recorded runs,bin/quorate trace check -hidden 0 traces/recorded)
 	$(call brief,recorded histories,bin/quorate history check traces/recorded)

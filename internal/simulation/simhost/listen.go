@@ -154,6 +154,9 @@ func (p *Process) connect(addr netip.AddrPort) (net.Conn, error) {
 		return nil, socketError("dial", err)
 	}
 	from, to := p.computer, p.w.computers[addr.Addr()]
+	if addr.Addr().IsLoopback() {
+		to = from
+	}
 	if to == nil || to.has(off) {
 		return nil, nil
 	}
@@ -182,7 +185,11 @@ func (p *Process) connect(addr netip.AddrPort) (net.Conn, error) {
 // pair returns the ends of a new connection to another process.
 func (p *Process) pair(to *Process, addr netip.AddrPort) (client, server *conn) {
 	from := p.computer
-	client, server = p.newConn(netip.AddrPortFrom(from.ip, from.ephemeralPort())), to.newConn(addr)
+	source := from.ip
+	if addr.Addr().IsLoopback() {
+		source = addr.Addr()
+	}
+	client, server = p.newConn(netip.AddrPortFrom(source, from.ephemeralPort())), to.newConn(addr)
 	client.peer, server.peer, client.dialed = server, client, true
 	client.usedAt, client.sendsUntil = time.Now(), time.Now()
 	for range 2 * from.network.HandshakeTrips {

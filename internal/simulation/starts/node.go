@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/spec/clusterid"
 )
 
-const traceKey, joinKey = controllers.TraceKey, controllers.JoinKey
+const traceKey, traceKeyFile, joinKey = controllers.TraceKey, "quorate.trace.key.file", controllers.JoinKey
 
 // node is a computer that runs kraftd.
 type node struct {
@@ -24,6 +24,9 @@ type node struct {
 	t        *Trial
 	id       int32
 	settings controllers.Settings
+	// flags, unless nil, replace those that name the file with the settings. exit is the error of the latest process.
+	flags []string
+	exit  error
 	// output is the log of the latest process. isBusy is set until its program has returned, even if it was killed.
 	output []byte
 	isBusy bool
@@ -80,9 +83,14 @@ func (n *node) start() {
 
 // serve leaves the exits to the script, since many a node must refuse to run.
 func (t *Trial) serve(member *simcluster.Node, p *simhost.Process) error {
-	err := t.driver.Start(member, p)
+	n := t.nodeOf(member)
+	flags := n.flags
+	if flags == nil {
+		flags = controllers.ConfigFlags()
+	}
+	err := t.driver.StartWith(member, p, flags)
 	if p == member.Process {
-		t.nodeOf(member).isBusy = false
+		n.isBusy, n.exit = false, err
 	}
 	if err != nil {
 		return simcluster.Excused{Name: "judged-by-the-trial", Err: err}

@@ -38,6 +38,8 @@ var (
 		{name: "copied directory", run: refusesDirectories(copied)},
 		{name: "log in a data directory", run: refusesDirectories(withStrayLog)},
 		{name: "voter with a wrong peer", run: wrongPeer},
+		{name: "odd flags", run: oddFlags},
+		{name: "recording of a dynamic quorum on demand", run: recordOnDemand(func(t *Trial) []*node { return []*node{t.newStandalone()} })},
 	}
 	quorumScripts = []script{
 		{name: "bootstrap", run: func(t *Trial) { bootstrapQuorum(t, 1) }, faults: crashesAndDeposal},
@@ -50,6 +52,8 @@ var (
 		{name: "uncommitted upgrade", run: upgradeInVain},
 		{name: "snapshots of a quorum", run: snapshotQuorum, faults: crashesAndDeposal, long: true},
 		{name: "installation of a snapshot", run: install, faults: crashesAndDeposal},
+		{name: "recording on demand", run: recordOnDemand((*Trial).newQuorum)},
+		{name: "plain values", run: plainValues},
 	}
 )
 

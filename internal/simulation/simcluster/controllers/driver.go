@@ -96,13 +96,21 @@ func (d *Driver) Format(p *simhost.Process, flags Format) error {
 
 // Start runs kraftd start until it exits.
 func (d *Driver) Start(n *simcluster.Node, p *simhost.Process) error {
+	return d.StartWith(n, p, ConfigFlags())
+}
+
+// ConfigFlags returns the flags that select the file of [Driver.Configure].
+func ConfigFlags() []string { return []string{"--config", configFile} }
+
+// StartWith is Start with any flags.
+func (d *Driver) StartWith(n *simcluster.Node, p *simhost.Process, flags []string) error {
 	stdout := writerFunc(func(line []byte) {
 		if bytes.Contains(line, []byte(" serves ")) {
 			d.c.Locked(func() { d.serving(n, p) })
 		}
 	})
 	stderr := writerFunc(func(line []byte) { d.c.Locked(func() { d.logged(n, p, line) }) })
-	return d.c.CallIn(p, 0, func(context.Context) error { return start(p, stdout, stderr) })
+	return d.c.CallIn(p, 0, func(context.Context) error { return start(p, stdout, stderr, flags) })
 }
 
 func (d *Driver) serving(n *simcluster.Node, p *simhost.Process) {
@@ -141,7 +149,7 @@ func (d *Driver) LoggedLeader() (leader *simcluster.Node) {
 }
 
 // start runs kraftd start, and returns the error with which it exits.
-func start(p *simhost.Process, stdout, stderr io.Writer, flags ...string) (err error) {
+func start(p *simhost.Process, stdout, stderr io.Writer, flags []string) (err error) {
 	cmd := kraftd.StartCommand()
 	cmd.SetContext(host.NewContext(context.Background(), p.Host))
 	run := cmd.RunE
@@ -149,7 +157,7 @@ func start(p *simhost.Process, stdout, stderr io.Writer, flags ...string) (err e
 		err = run(cmd, args)
 		return err
 	}
-	code := cmdline.Run(cmd, append([]string{"--config", configFile}, flags...), stdout, stderr)
+	code := cmdline.Run(cmd, flags, stdout, stderr)
 	// Cobra keeps flags with completions in a global map, which would keep the nodes of all runs in memory.
 	cmd.Flags().VisitAll(func(f *pflag.Flag) { f.Value = nil })
 	if code == 0 {

@@ -59,7 +59,7 @@ func (k *Program) startOutsider(n *simcluster.Node) *simhost.Process {
 	k.c.Go(func() {
 		defer p.Kill()
 		if k.Format(p, Format{ClusterID: differential.ClusterID}) == nil {
-			k.c.Call(0, func(context.Context) error { return start(p, io.Discard, k.c.Output(p)) })
+			k.c.Call(0, func(context.Context) error { return start(p, io.Discard, k.c.Output(p), ConfigFlags()) })
 		}
 	})
 	return p

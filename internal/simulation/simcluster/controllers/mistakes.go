@@ -102,11 +102,11 @@ func (k *Program) expectRefusal(m mistake, n *simcluster.Node, files fs.FS) {
 }
 
 func (v voterCopy) start(settings ...string) error {
-	var flags []string
+	flags := ConfigFlags()
 	for _, s := range append([]string{"quorate.format=never", "quorate.trace.file=/spare.events"}, settings...) {
 		flags = append(flags, "--override="+s)
 	}
-	return start(v.process, io.Discard, io.Discard, flags...)
+	return start(v.process, io.Discard, io.Discard, flags)
 }
 
 func (v voterCopy) startOnBackup() error {
@@ -181,5 +181,5 @@ func (k *Program) startAgain(n *simcluster.Node, p *simhost.Process) error {
 	if k.formatted[n] {
 		k.format(n, p) // it may refuse, or find nothing to do
 	}
-	return k.c.CallIn(p, 0, func(context.Context) error { return start(p, io.Discard, k.c.Output(p)) })
+	return k.c.CallIn(p, 0, func(context.Context) error { return start(p, io.Discard, k.c.Output(p), ConfigFlags()) })
 }

@@ -107,7 +107,7 @@ func (k *Program) startOtherCluster(r simcluster.Random) *simhost.Computer {
 			p := computer.Start("CLUSTER_ID=" + otherClusterID)
 			err := c.CallIn(p, 0, func(ctx context.Context) error {
 				defer context.AfterFunc(ctx, p.Kill)()
-				return start(p, io.Discard, io.Discard)
+				return start(p, io.Discard, io.Discard, ConfigFlags())
 			})
 			if !p.Dead() {
 				c.Failf("simulator", "the other cluster has stopped: %v", err)

@@ -14,8 +14,9 @@ import (
 // than the rest of a run.
 func (k *Program) drawSecurity() {
 	s, protocol := k.settings, "PLAINTEXT"
+	isAmongFirstSeeds := k.c.Seed == 15 // so that the runs of make check have one
 	switch {
-	case k.random.OneIn(20):
+	case k.random.OneIn(20), isAmongFirstSeeds:
 		protocol = "SSL"
 		authority := tlstest.NewAuthority(fatalReporter{k.c}, "authority")
 		s["ssl.keystore.key"], s["ssl.keystore.certificate.chain"] = authority.Issue("node", "node.test")
