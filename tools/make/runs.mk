@@ -9,6 +9,7 @@ simulate: build ## Simulate the programs (PROGRAMSEEDS=1-300, EXACT=1) and the c
 	rm -rf out/simulated
 	bin/tracegen sim -check -programs all -seeds $(PROGRAMSEEDS) $(if $(EXACT),-exact -twice 25) -parallel $(PARALLEL) $(SIMFLAGS) -out out/simulated
 	bin/tracegen sim -check -programs all -damage -ticks 15000 -seeds $(PROGRAMSEEDS) -parallel $(PARALLEL) -out out/simulated/damage
+	bin/tracegen sim -check -programs all -failing-calls -seeds $(PROGRAMSEEDS) -parallel $(PARALLEL) -out out/simulated/calls
 	bin/tracegen sim -check -programs starts -all-met -seeds 5-8 -parallel $(PARALLEL) -out out/simulated
 	bin/tracegen sim -check -programs discovery -all-met -seeds 1-40 -parallel $(PARALLEL) -out out/simulated
 	bin/tracegen sim -check -programs volumes -all-met -seeds 1-28 -parallel $(PARALLEL) -out out/simulated

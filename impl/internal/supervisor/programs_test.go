@@ -53,7 +53,8 @@ type member struct {
 	tls      *node.TLS // only for an embedded node
 	computer *simhost.Computer
 	process  *simhost.Process
-	locked   func() // if not nil, is called when a process has locked the directory
+	locked   func()            // if not nil, is called when a process has locked the directory
+	wrapDisk func(fs.FS) fs.FS // or nil
 
 	onlyJoins   bool // an embedded node has no Bootstrap
 	withoutJoin bool // it has no Join
@@ -82,6 +83,9 @@ func awaitLine(t *testing.T, m *member, text string) {
 
 func (m *member) start(environ ...string) *simhost.Process {
 	m.process = m.computer.Start(environ...)
+	if m.wrapDisk != nil {
+		m.process.Host.FS = m.wrapDisk(m.process.Host.FS)
+	}
 	if lock := m.process.Host.Lock; m.locked != nil {
 		m.process.Host.Lock = func(dir string) (func(), error) {
 			defer m.locked()
