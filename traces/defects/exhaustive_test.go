@@ -37,6 +37,9 @@ var walkFaults = []Defect{
 	{Name: "epoch-restarts-timer", Wrong: "every newer epoch restarts the election timer", Edits: []Edit{
 		in("roles.go", "\tdefault: // keep the running election timer\n", "\tdefault:\n\t\tr.restartElectionTimer()\n"),
 	}},
+	{Name: "follower-resumes-old-timer", Wrong: "a follower that becomes unattached resumes its former election timer", Edits: []Edit{
+		in("roles.go", "\tcase Follower, Leader:\n", "\tcase Leader:\n"),
+	}},
 	{Name: "candidate-timer-short", Wrong: "a candidate waits for a tenth of the election timeout", Edits: []Edit{
 		in("roles.go", "\tr.done(actBecomeCandidate, nil)\n", "\tr.electionDeadline = r.now + r.patience()\n\tr.done(actBecomeCandidate, nil)\n"),
 	}},

@@ -19,7 +19,10 @@ import (
 
 // timer follows a replica's timer from one comparison to the next.
 type timer struct {
-	deadline core.Ticks // the core's, at the last comparison
+	// deadline is the core's at the last comparison. fields has the values of all its timers then, since those of the other
+	// roles keep their last value.
+	deadline core.Ticks
+	fields   [numTimers]core.Ticks
 	// isReset is set if the specification has restarted the timer since then, and resetBy is the last action that did.
 	isReset  bool
 	resetBy  kraft.ActionID
@@ -91,7 +94,8 @@ func (c *cluster) compareTimer(n *member) error {
 	deadline := n.deadline()
 	left := deadline - n.now
 	least, most := fullLength(r.Role)
-	isRestarted := t.isReset && deadline != t.deadline && left >= least
+	which := n.roleTimer()
+	isRestarted := t.isReset && *n.timerField(which) != t.fields[which] && left >= least
 	mayChoose := !c.hasWorkingLeader(r)
 	switch {
 	case deadline == core.Never && !c.needsTimer(r):
@@ -109,6 +113,9 @@ func (c *cluster) compareTimer(n *member) error {
 	}
 	n.ageTimer()
 	t.deadline, t.isReset = n.deadline(), false
+	for which := range t.fields {
+		t.fields[which] = *n.timerField(which)
+	}
 	return nil
 }
 
@@ -120,26 +127,40 @@ func (v *coverage) checkTimers(t *testing.T) {
 	}
 }
 
-// These read the timers of a core.
-var (
-	checkQuorumOf   = coreField("lead", "checkQuorum")
-	fetchTimerOf    = coreField("follow", "deadline")
-	electionTimerOf = coreField("electionDeadline")
-	backingOffOf    = coreField("nominee", "backingOff")
-	backoffOf       = coreField("nominee", "backoffUntil")
+// The timers of a core.
+const (
+	checkQuorumTimer = iota
+	fetchTimer
+	electionTimer
+	backoffTimer // of a candidate without Pre-Vote that has lost
+	numTimers
 )
 
-// roleTimer returns the field of a core that has the timer of its role.
-func (n *member) roleTimer() reflect.Value {
+var (
+	timerFields = [numTimers]func(*core.Replica) reflect.Value{
+		checkQuorumTimer: coreField("lead", "checkQuorum"),
+		fetchTimer:       coreField("follow", "deadline"),
+		electionTimer:    coreField("electionDeadline"),
+		backoffTimer:     coreField("nominee", "backoffUntil"),
+	}
+	backingOffOf = coreField("nominee", "backingOff")
+)
+
+func (n *member) timerField(which int) *core.Ticks {
+	return (*core.Ticks)(timerFields[which](n.unwrapped).Addr().UnsafePointer())
+}
+
+// roleTimer returns the timer that runs in a core's role.
+func (n *member) roleTimer() int {
 	switch role := n.spec.Role; {
 	case role == kraft.Leader:
-		return checkQuorumOf(n.unwrapped)
+		return checkQuorumTimer
 	case role == kraft.Follower:
-		return fetchTimerOf(n.unwrapped)
+		return fetchTimer
 	case role == kraft.Candidate && backingOffOf(n.unwrapped).Bool():
-		return backoffOf(n.unwrapped)
+		return backoffTimer
 	}
-	return electionTimerOf(n.unwrapped)
+	return electionTimer
 }
 
 // deadline returns the time at which a core's timer fires.
@@ -147,13 +168,13 @@ func (n *member) deadline() core.Ticks {
 	if n.spec.Role == kraft.Leader {
 		return n.unwrapped.LeadsUntil() // includes a new leader's wait for its first fetch
 	}
-	return core.Ticks(n.roleTimer().Int())
+	return *n.timerField(n.roleTimer())
 }
 
 // ageTimer takes one tick off a fresh timer, so that its next restart shows although the clock has not moved. Moving the clock
 // instead would end the core's other waits, in steps where the graph does not.
 func (n *member) ageTimer() {
-	at := (*core.Ticks)(n.roleTimer().Addr().UnsafePointer())
+	at := n.timerField(n.roleTimer())
 	if least, _ := fullLength(n.spec.Role); *at != core.Never && *at >= n.now+least {
 		*at--
 	}
