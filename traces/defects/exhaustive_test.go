@@ -14,7 +14,7 @@ import (
 
 // walkFaults are mistakes with timers and voters that break no safety property in a short run. The walk of the core must show each.
 var walkFaults = []Defect{
-	{Name: "removed-leader-keeps-quorum", Wrong: "a leader that has removed itself counts itself for check-quorum (KAFKA-16531)", Edits: []Edit{
+	{Name: "removed-leader-keeps-quorum", Wrong: "a removed leader counts itself for check-quorum (KAFKA-16531)", Edits: []Edit{
 		in("leader.go", "\tif r.self >= 0 {\n\t\tn = 1\n", "\tif true {\n\t\tn = 1\n"),
 	}},
 	{Name: "replaced-disk-counts", Wrong: "a leader credits a voter with the fetches of its replaced disk", Edits: []Edit{
