@@ -14,7 +14,7 @@ import (
 
 // walkFaults are mistakes with timers and voters that break no safety property in a short run. The walk of the core must show each.
 var walkFaults = []Defect{
-	{Name: "removed-leader-keeps-quorum", Wrong: "a leader that has removed itself counts itself for check-quorum (KAFKA-16531)", Edits: []Edit{
+	{Name: "removed-leader-keeps-quorum", Wrong: "a removed leader counts itself for check-quorum (KAFKA-16531)", Edits: []Edit{
 		in("leader.go", "\tif r.self >= 0 {\n\t\tn = 1\n", "\tif true {\n\t\tn = 1\n"),
 	}},
 	{Name: "replaced-disk-counts", Wrong: "a leader credits a voter with the fetches of its replaced disk", Edits: []Edit{
@@ -36,6 +36,9 @@ var walkFaults = []Defect{
 	}},
 	{Name: "epoch-restarts-timer", Wrong: "every newer epoch restarts the election timer", Edits: []Edit{
 		in("roles.go", "\tdefault: // keep the running election timer\n", "\tdefault:\n\t\tr.restartElectionTimer()\n"),
+	}},
+	{Name: "follower-resumes-old-timer", Wrong: "a follower that becomes unattached resumes its former election timer", Edits: []Edit{
+		in("roles.go", "\tcase Follower, Leader:\n", "\tcase Leader:\n"),
 	}},
 	{Name: "candidate-timer-short", Wrong: "a candidate waits for a tenth of the election timeout", Edits: []Edit{
 		in("roles.go", "\tr.done(actBecomeCandidate, nil)\n", "\tr.electionDeadline = r.now + r.patience()\n\tr.done(actBecomeCandidate, nil)\n"),
