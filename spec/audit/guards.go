@@ -45,12 +45,9 @@ func GuardDeletions(c *module.Module, models []string, workers int) ([]GuardDele
 			return nil, fmt.Errorf("model %s: %w", name, err)
 		}
 	}
-	guards := slices.DeleteFunc(slices.Clone(c.Guards), func(g string) bool {
-		action, _, _ := strings.Cut(g, ".")
-		return slices.Contains(c.Mutants, action) // only a mutation takes this action
-	})
-	all, err := gate.AtOnce(workers, len(guards), func(i int) (*GuardDeletion, error) {
-		d, differs := &GuardDeletion{Guard: guards[i]}, false
+	names := slices.DeleteFunc(slices.Clone(c.Guards), func(g string) bool { return isOfMutant(c, g) })
+	all, err := gate.AtOnce(workers, len(names), func(i int) (*GuardDeletion, error) {
+		d, differs := &GuardDeletion{Guard: names[i]}, false
 		for _, m := range models {
 			if !slices.Contains(refusing[m], d.Guard) {
 				continue // the run would equal the unmutated run
@@ -81,6 +78,12 @@ func GuardDeletions(c *module.Module, models []string, workers int) ([]GuardDele
 		}
 	}
 	return differ, err
+}
+
+// isOfMutant reports whether a guard belongs to an action that only a mutation takes.
+func isOfMutant(m *module.Module, guard string) bool {
+	action, _, _ := strings.Cut(guard, ".")
+	return slices.Contains(m.Mutants, action)
 }
 
 // redundantGuards explains why removing a guard of a module violates no property in the models tried.

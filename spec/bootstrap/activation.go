@@ -38,7 +38,7 @@ func (x *Ctx) Activate(c *Controller) bool {
 	return true
 }
 
-// chunks returns the batches that activation writes. rest returns the batches that are not yet written.
+// chunks returns the batches of the bootstrap that activation writes.
 func (x *Ctx) chunks(c *Controller) []Kind {
 	if c.Writes == No || c.Source == Empty {
 		return nil
@@ -46,6 +46,7 @@ func (x *Ctx) chunks(c *Controller) []Kind {
 	return x.Rules.Chunks(x.Transactions)
 }
 
+// rest returns the number of batches that activation has yet to write, including an abort.
 func (x *Ctx) rest(c *Controller) int { return int(c.Aborts) + len(x.chunks(c)) - int(c.Chunk) }
 
 // AppendChunk makes an activating leader write its next batch, which it replays at once. It may fail between any two
@@ -104,19 +105,19 @@ func (x *Ctx) LoadSnapshot(c *Controller) {
 	}
 }
 
-// Replay applies the committed records below offset to to a standby's state machine. An active controller has
-// already replayed its records when it wrote them.
-func (x *Ctx) Replay(c *Controller, to uint8) bool {
+// Replay applies the committed records, which are those below hw, to a standby's state machine. An active controller
+// has already replayed its records when it wrote them.
+func (x *Ctx) Replay(c *Controller, hw uint8) bool {
 	if !x.Require(Replay, IsUp, c.Up == Yes) ||
-		!x.Require(Replay, HasMore, to > c.Loaded) {
+		!x.Require(Replay, HasMore, hw > c.Loaded) {
 		return false
 	}
 	if c.Phase == Standby {
-		for i := c.Loaded; i < to; i++ {
+		for i := c.Loaded; i < hw; i++ {
 			c.Image = c.Image.Apply(c.Log[i])
 		}
 	}
-	c.Loaded = to
+	c.Loaded = hw
 	return true
 }
 

@@ -29,7 +29,7 @@ func CaseOf(legacy Content, zero ZeroFile) Content {
 	return Default
 }
 
-// Check implements module.Spec.
+// Check returns the invariants that a state violates.
 func (m *machine) Check(s *State) (bad contract.Props) {
 	all := EffectOf(&s.Committed, s.HighWatermark)
 	inEffect := all.Stable()
@@ -107,7 +107,7 @@ func (l *Log) Sets(end uint8, c Content) bool {
 	return false
 }
 
-// checkStep returns the properties that a step violates and reaches.
+// checkStep returns the properties that the action a of controller i violates and reaches, in a step from s to t.
 func (m *machine) checkStep(a Action, args, i int, s, t *State) (bad, reached contract.Props) {
 	old, now := &s.C[i], &t.C[i]
 	reached = ReachedBy(a, old, now)

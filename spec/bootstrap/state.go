@@ -123,7 +123,7 @@ func (m Image) Apply(r Record) Image {
 	return m
 }
 
-// apply is Apply in place, which is several times faster in a loop.
+// apply replays a record in place.
 func (m *Image) apply(r Record) {
 	switch r.Kind() {
 	case Begin:
@@ -172,7 +172,7 @@ const (
 	Standby Phase = iota
 	// Claimed means that the leader's LeaderChange is committed and replayed, and activation is next in its queue.
 	Claimed
-	// Writing means that some activation records are in the log.
+	// Writing means that activation has batches left to write.
 	Writing
 	// Active means that the controller serves clients.
 	Active
@@ -186,7 +186,7 @@ func (p Phase) String() string { return phaseNames[p] }
 
 // Controller is one controller: its disk, a run of format, its memory, and two ghosts, which only properties read.
 type Controller struct {
-	// Log is flushed with each write; package kraft models unflushed records.
+	// Log has the records of the controller's replica.
 	Log Log
 	// LogStart is the first offset that the log still has. The records below it are ghosts.
 	LogStart uint8

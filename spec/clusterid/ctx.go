@@ -48,6 +48,9 @@ const (
 	OutsideTransaction  // no transaction is open
 	HasVersion          // the log sets a metadata.version; for a downgrade, one with an id
 	LogUpToDate         // the new leader has every committed record
+	BatchIsNext         // the batch begins where the scan is
+	BatchCommitted      // it ends at or below the leader's high watermark
+	SnapshotIsLater     // the snapshot covers all that the scan has read
 )
 
 // GuardName returns the name of a guard.
@@ -59,6 +62,7 @@ var guardNames = []string{
 	"IsUnknown", "IDCommitted", "IsReady", "IsEndpoint", "SameCluster", "IsKnown", "IsVoter", "HasLeader",
 	"NotRegistered", "IsObserver", "NotVoter", "HasRecords", "NotStanding", "HasDeadline", "IsWaiting", "NotLocked",
 	"NotDown", "HasFile", "LeaderChangePresent", "OutsideTransaction", "HasVersion", "LogUpToDate",
+	"BatchIsNext", "BatchCommitted", "SnapshotIsLater",
 }
 
 // guardsOf lists the guards of each action in order. A test compares the list with the source of the actions.
@@ -69,7 +73,7 @@ var guardsOf = map[Action][]module.Guard{
 	FailMeta:             {IsWriting, IsOnline, NotWritten},
 	SetMemory:            {IsWriting, IsPersisted},
 	Fetch:                {IsReady, IsEndpoint, SameCluster},
-	Adopt:                {IsUnknown, IDCommitted},
+	Adopt:                {IsUnknown, IDCommitted, BatchIsNext, BatchCommitted, SnapshotIsLater},
 	Register:             {IsReady, HasLeader, NotRegistered, IsKnown, SameCluster},
 	AutoJoin:             {IsObserver, IsReady, HasLeader, NotVoter, IsKnown, SameCluster},
 	AddVoter:             {IsObserver, IsReady, HasLeader, HasRecords, NotVoter},

@@ -40,7 +40,7 @@ func startTable(n *Node, r2 bool, r *Rules) (fatal bool, id ID) {
 	return false, id
 }
 
-// Check implements module.Spec.
+// Check returns the invariants that a state violates.
 func (m *machine) Check(s *State) (bad contract.Props) {
 	for k := range m.model.clusters() {
 		bad |= m.checkCluster(&s.K[k], k)
@@ -58,6 +58,7 @@ func (m *machine) Check(s *State) (bad contract.Props) {
 	return bad
 }
 
+// checkCluster returns the invariants that the log of cluster k violates.
 func (m *machine) checkCluster(c *Cluster, k int) (bad contract.Props) {
 	image, first := Image{}, NoID
 	for at, r := range c.Log[:c.Log.end()] {
@@ -80,6 +81,7 @@ func (m *machine) checkCluster(c *Cluster, k int) (bad contract.Props) {
 	return bad
 }
 
+// checkNode returns the invariants that a node violates.
 func (m *machine) checkNode(n *Node) (bad contract.Props) {
 	if n.Mem != NoID {
 		for d := range MaxDirs {
@@ -114,7 +116,7 @@ func onlyNotesRefusal(old, now Node) bool {
 	return old == now
 }
 
-// checkStep returns the properties that a step violates and reaches.
+// checkStep returns the properties that the action a of process p violates and reaches, in a step from s to t.
 func (m *machine) checkStep(a Action, arg, p int, s, t *State) (bad, reached contract.Props) {
 	if p >= m.model.Nodes {
 		c, was := &t.K[p-m.model.Nodes], &s.K[p-m.model.Nodes]

@@ -7,7 +7,7 @@ package clusterid
 type verdict struct {
 	fatal  bool
 	target ID   // NoID if the id must be discovered
-	drops  bool // the log
+	drops  bool // the node drops its log
 }
 
 // decide applies the table of starts (docs/kip-1262.md) to the directories.

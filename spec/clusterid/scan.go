@@ -9,8 +9,9 @@ import "slices"
 
 // Scan is what a node has read over its current connection. It is kept only in memory.
 type Scan struct {
-	// Next is the offset after the records that were read, and Image is their effect.
-	Next  int64
+	// Next is the offset after the records that were read.
+	Next int64
+	// Image is their effect.
 	Image Image
 }
 
@@ -33,9 +34,10 @@ func (x *Ctx) Replicates(n *Node) bool {
 	return n.Stage == Known || n.Stage == Unknown && !x.Scans(n)
 }
 
-// ReadBatch reads the next batch, if it is committed.
+// ReadBatch reads the next batch, if it is committed. Its guards are those of the step Adopt, which ends a scan.
 func (x *Ctx) ReadBatch(s *Scan, b Batch) bool {
-	if b.Base != s.Next || !x.Rules.MayRead(b) {
+	if !x.Require(Adopt, BatchIsNext, b.Base == s.Next) ||
+		!x.Require(Adopt, BatchCommitted, x.Rules.MayRead(b)) {
 		return false
 	}
 	for _, r := range b.Records {
@@ -47,7 +49,7 @@ func (x *Ctx) ReadBatch(s *Scan, b Batch) bool {
 
 // ReadSnapshot replaces the records that were read by a snapshot, which has only committed ones.
 func (x *Ctx) ReadSnapshot(s *Scan, end int64, contents Image) bool {
-	if end < s.Next {
+	if !x.Require(Adopt, SnapshotIsLater, end >= s.Next) {
 		return false
 	}
 	*s = Scan{Next: end, Image: contents}
@@ -67,7 +69,8 @@ func (x *Ctx) MayJoinQuorum(node int32, staticVoters []int32) bool {
 	return x.Rules.IgnoresStaticVoters || !slices.Contains(staticVoters, node)
 }
 
-// AdoptScanned adopts the id that a scan has found. claimed is the id that the leader gives as its own.
+// AdoptScanned adopts the id that a scan has found, once its transaction has ended: the next leader may abort an open one.
+// It ignores claimed, the id that the leader gives as its own.
 func (x *Ctx) AdoptScanned(n *Node, s *Scan, claimed ID) bool {
 	return x.adopt(n, x.Rules.Found(s, claimed))
 }

@@ -31,7 +31,8 @@ type Set = uint8
 // ID is a cluster id.
 type ID uint8
 
-// Values of ID: the ids of clusters A and B, and the ids that leaders generate.
+// Values of ID. OfA is the id that this cluster was formatted with, and OfB that of another cluster. The others are
+// drawn at random by leaders of revision 2, each by one leader.
 const (
 	NoID ID = iota
 	OfA
@@ -58,7 +59,7 @@ func idOf(k int) ID { return ID(k + 1) }
 type Form uint8
 
 // Values of Form. Broken, VersionZero (version 0 without an id) and WithoutID (version 1 without its required id)
-// are unusable.
+// are unusable. Format writes V1, which has a cluster id. A node writes V2 itself, in which that id is optional.
 const (
 	Missing Form = iota
 	Broken
@@ -83,7 +84,7 @@ func (m Meta) usable() bool { return m.Form == V1 || m.Form == V2 }
 // Kind is the type of a record.
 type Kind uint8
 
-// Kinds of records; each is a batch.
+// Kinds of records. Begin, End and Abort mark a transaction (KIP-868).
 const (
 	NoRecord Kind = iota
 	LeaderChange
@@ -166,7 +167,7 @@ func (m Image) Apply(r Record) Image {
 	return m
 }
 
-// apply is Apply in place, which is several times faster in a loop.
+// apply replays a record in place.
 func (m *Image) apply(r Record) {
 	switch r.Kind() {
 	case Begin:
@@ -246,7 +247,7 @@ func (r Role) String() string { return roleNames[r] }
 type Stage uint8
 
 // Values of Stage. A node in Writing is writing its target to its directories: a cluster id, or no id if it is
-// formatting itself.
+// formatting itself. It then runs without an id (Unknown), or with one (Known). Exited follows an error, and Down a power loss.
 const (
 	Down Stage = iota
 	Writing
@@ -261,13 +262,14 @@ func (s Stage) String() string { return stageNames[s] }
 
 // Node is a broker or a controller: its disks, its configuration, its memory, and ghosts, which only properties read.
 type Node struct {
-	// Log is flushed on every write.
+	// Log has the records of the node's replica.
 	Log Log
 	// LogStart is the end of the node's snapshot, or 0. The records below it are ghosts.
 	LogStart uint8
-	// SnapVersion and SnapID are the contents of that snapshot.
+	// SnapVersion describes the metadata.version in that snapshot.
 	SnapVersion Support
-	SnapID      ID
+	// SnapID is the cluster id in that snapshot.
+	SnapID ID
 	// Meta has each directory's meta.properties as a process reads it, and Disk as it survives any power loss.
 	Meta, Disk [MaxDirs]Meta
 	// Zero is set if the node has a zero checkpoint.
@@ -292,7 +294,7 @@ type Node struct {
 	Conn ID
 	// Leader is the number, from 1, of the cluster that the node fetches from, or 0.
 	Leader uint8
-	// HighWatermark is the latest value from that leader. It is not stored.
+	// HighWatermark is the end of the records that the node knows to be committed. It is not stored.
 	HighWatermark uint8
 	// Offline has the directories that this process has failed to write.
 	Offline Set

@@ -6,9 +6,10 @@
 // Read the files in this order:
 //
 //   - state.go and record.go: a [Process], a message and a record.
-//   - controller.go, node.go, scan.go and replica.go: the actions.
+//   - controller.go, node.go, scan.go and replica.go: the actions, whose guards guards.go names. views.go connects the parts.
 //   - othercluster.go, sharedid.go and operator.go: the environment of a node without a cluster id.
 //   - properties.go: each property in a sentence. invariants.go and goals.go define them.
+//   - steps*.go: how models offer the actions to the checker.
 //
 // Models omit concerns, so that each pair of the five
 // (election, commit, bootstrap, snapshot, cluster ids) has its own model, and a mutation can be checked in the same

@@ -11,28 +11,31 @@ import (
 
 // This file defines the guarantees that properties.go lists.
 
-// CheckOne implements contract.System.
+// CheckOne returns the invariants that a process violates. g is the history of the replicas.
 func (s *System) CheckOne(p *Process, g *kraft.Ghost) (bad contract.Props) {
 	if s.ofOtherCluster(&p.Replica) {
 		return s.checkNode(p, &g.Exposed)
 	}
 	if !s.model.Foreign.Has(p.ID) {
-		bad = inherit(kraft.ViolatedBy(&p.Replica, g))
+		bad |= inherit(kraft.ViolatedBy(&p.Replica, g))
 	}
-	exposed := Process{Replica: kraft.Replica{Log: g.Exposed}}
-	end := uint8(g.Exposed.End())
-	took := exposed.contents(end)
 	if s.model.Bootstraps {
 		bad |= s.checkController(p, &g.Exposed)
 	}
 	if s.model.ClusterID {
 		bad |= s.checkNode(p, &g.Exposed)
 	}
+	return bad | s.checkFiles(p, &g.Exposed)
+}
+
+// checkFiles returns the guarantees that a process's snapshots and bootstrap files violate. exposed is the committed log.
+func (s *System) checkFiles(p *Process, exposed *kraft.Log) (bad contract.Props) {
+	end := uint8(exposed.End())
 	for _, held := range p.Held {
 		if held.End == 0 || held.End > end {
 			continue
 		}
-		at := exposed.contents(held.End)
+		at := contentsOf(exposed, held.End)
 		bad |= SnapshotStable.If(s.model.Bootstraps && (held != at || at.Version == bootstrap.NoContent))
 		bad |= SnapshotCarriesID.If(s.model.ClusterID && held.ID != at.ID)
 	}
@@ -40,8 +43,9 @@ func (s *System) CheckOne(p *Process, g *kraft.Ghost) (bad contract.Props) {
 	deletedZero := c.HadZero == bootstrap.Yes && c.Zero == bootstrap.NoZero
 	deletedLegacy := c.HadLegacy == bootstrap.Yes && c.Legacy == bootstrap.NoContent
 	if deletedZero || deletedLegacy {
-		lacksID := s.model.ClusterID && took.KnowsID == clusterid.SupportsIDs && took.ID == clusterid.NoID
-		bad |= ZeroDeletedSafe.If(took.Version == bootstrap.NoContent || lacksID)
+		took := contentsOf(exposed, end)
+		needsID := s.model.ClusterID && took.KnowsID == clusterid.SupportsIDs
+		bad |= ZeroDeletedSafe.If(took.Version == bootstrap.NoContent || needsID && took.ID == clusterid.NoID)
 		bad |= SnapshotStays.If(p.latest().End == 0 && p.Losses == 0)
 	}
 	return bad
@@ -103,12 +107,12 @@ func (s *System) hasOtherID(p *Process) bool {
 	return s.model.OtherCluster && p.Node.Mem == clusterid.OfB
 }
 
-// CheckPair implements contract.System.
+// CheckPair returns the invariants that two processes violate.
 func (s *System) CheckPair(a, b *Process) (bad contract.Props) {
 	if s.ofOtherCluster(&a.Replica) || s.ofOtherCluster(&b.Replica) || s.hasOtherID(a) || s.hasOtherID(b) {
 		return 0
 	}
-	bad = VoterExists.If(s.scans(a) && a.In(b.Voters) || s.scans(b) && b.In(a.Voters))
+	bad |= VoterExists.If(s.scans(a) && a.In(b.Voters) || s.scans(b) && b.In(a.Voters))
 	if !s.model.Foreign.Has(a.ID) && !s.model.Foreign.Has(b.ID) {
 		bad |= inherit(kraft.ViolatedByPair(&a.Replica, &b.Replica))
 	}
@@ -127,9 +131,10 @@ func follows(f, l *Process) bool {
 // checkStep returns the guarantees that a step violates, and the goals that it reaches.
 func (s *System) checkStep(a Action, old, now *Process) (bad, reached contract.Props) {
 	if a == Refuse {
-		bad = RefusalChangesNothing.If(*now != *old) | ReceiverKeepsRunning.If(!keepsRunning(old, now))
+		bad |= RefusalChangesNothing.If(*now != *old) | ReceiverKeepsRunning.If(!keepsRunning(old, now))
 	}
-	return bad, s.goals(a, old, now)
+	reached = s.goals(a, old, now)
+	return bad, reached
 }
 
 // keepsRunning reports whether a step leaves the replica in its role, the controller in its phase, and the node with its id.

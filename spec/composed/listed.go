@@ -39,6 +39,7 @@ var unused = []string{
 var listing = module.Listing[Model, Rules]{
 	Name: "composed", Doc: "election, commit, bootstrap, snapshot and cluster ids combined",
 	Actions: actionNames, Mutants: unused, Properties: Properties,
+	Guards: guardNames, GuardsOf: func(a uint8) []module.Guard { return guardsOf[Action(a)] }, Example: "AppendChunk.InClaimedEpoch",
 	Models: Models, Mutations: Mutations, Pins: pins, Pinned: "spec/composed/pins.go", Clean: CleanRules,
 	Lives: lives, LivePinned: "spec/composed/live.go",
 	About: func(m *Model) module.Model {
@@ -76,7 +77,10 @@ var listing = module.Listing[Model, Rules]{
 	},
 	Check: (*Model).check, Uncorrect: (*Rules).uncorrect, Superseded: superseded, Release: asReleased,
 	Swarm: &swarm,
-	New:   func(m *Model, r *Rules, _ module.Drop) module.Subject { return module.Interned(NewSystem(m, r)) },
+	New: func(m *Model, r *Rules, d module.Drop) module.Subject {
+		r.drop = d
+		return module.Interned(NewSystem(m, r))
+	},
 }
 
 // ofReplicas returns a constant of package kraft.

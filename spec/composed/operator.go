@@ -5,14 +5,7 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// This file has the steps of an operator who adds voters, and follows the advice of a node without a cluster id.
-
-// mayAdd reports whether a leader accepts a new voter. That must be a controller which has fetched from it. Kafka's
-// leader does not ask whether it has a cluster id.
-func (s *System) mayAdd(leader *Process, voter kraft.ID) bool {
-	hasFetched := voter == leader.ID || leader.End[voter.Index()] != kraft.Unknown
-	return hasFetched && s.model.isController(voter)
-}
+// This file has the steps of an operator who follows the advice of a node without a cluster id.
 
 // operate emits the operator's steps at a node.
 func (s *System) operate(p *Process, out *stepList) {

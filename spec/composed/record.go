@@ -6,10 +6,10 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// record is what a batch of the log means to a controller and to a node. A replica only copies it. model_pack.go
-// converts it to and from a [kraft.Run], which adds the epoch and the author.
+// record is what a batch of the log means to a controller and to a node. A replica only copies it, and adds the
+// epoch and the author.
 type record struct {
-	// Kind is one of the kinds below, or one of package kraft.
+	// Kind is a kind of metadata record, or one of a replica's own.
 	Kind kraft.RecordKind
 	// Source is the file from which a bootstrap record was copied.
 	Source bootstrap.Content
@@ -31,8 +31,8 @@ const (
 	wholeRecord
 	// upgradeRecord is a metadata.version that supports cluster ids, with the id in the same batch.
 	upgradeRecord
-	// downgradeRecord is a metadata.version without cluster ids. model_pack.go uses the two numbers before it.
-	downgradeRecord = upgradeRecord + 3
+	// downgradeRecord is a metadata.version without cluster ids.
+	downgradeRecord = upgradeRecord + 3 // model_pack.go uses the two numbers before it
 )
 
 // controllerKinds maps a record's kind to the one that a controller sees. It treats all control records alike.

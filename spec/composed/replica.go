@@ -1,22 +1,62 @@
 package composed
 
 import (
-	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/spec/bootstrap"
 	"github.com/quorate/quorate/spec/clusterid"
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// This file has the actions of a replica that also concern its controller or its node.
+// This file has the parts that a process adds to the actions of its replica. Each runs in the same step, after the replica's
+// part, and the step is taken only if both are enabled.
 
-// install makes a follower replace its log with the snapshot that it has received. Its state machine loads that
-// snapshot, because the records that it has not replayed are gone. See KIP-630.
-func (s *System) install(p *Process) {
-	got := p.Receiving
+// stand lets a replica take BecomeProspective or BecomeCandidate, which is a, only if its node has a cluster id. With that
+// id, a leader refuses the nodes of other clusters. In revision 2, the static voters must elect a leader before there is an id.
+func (s *System) stand(p *Process, a Action) bool {
+	return s.require(a, knowsID, !s.model.ClusterID || s.ids.Rules.MayStand(&p.Node) || s.ids.VotesWithoutID(&p.Node))
+}
+
+// append lets a replica take a client's record only once its controller is active, so that the record follows the bootstrap.
+func (s *System) append(p *Process) bool {
+	return s.require(actionAppend, servesClients, s.isActive(p))
+}
+
+// addVoter lets a leader add only a controller that has fetched from it. Kafka's leader does not ask whether that has a
+// cluster id.
+func (s *System) addVoter(p *Process, voter kraft.ID) bool {
+	return s.require(actionAddVoter, hasFetched, voter == p.ID || p.End[voter.Index()] != kraft.Unknown) &&
+		s.require(actionAddVoter, isController, s.model.isController(voter))
+}
+
+// takeSnapshot gives the replica's new snapshot its contents, including the cluster id. A controller writes one only of
+// the records that it has replayed, after the bootstrap and outside a transaction, because a snapshot cannot be aborted.
+// See KIP-630 and KIP-868.
+func (s *System) takeSnapshot(p *Process, end uint8) bool {
+	replayed := end
+	if s.model.Bootstraps {
+		c := p.controller()
+		image := c.ImageAt(c.Loaded)
+		if !s.require(actionTakeSnapshot, controllerRuns, p.controls()) ||
+			!s.require(actionTakeSnapshot, endsAtLoaded, end == s.rules.SnapshotEnd(p)) ||
+			!s.require(actionTakeSnapshot, stateIsStable, s.rules.Bootstrap.MaySnapshot(image)) {
+			return false
+		}
+		replayed = c.Loaded
+	}
+	contents := p.contents(replayed)
+	contents.End = end
+	records := ids(&p.Log)
+	contents.ID = s.rules.ClusterID.SnapshotID(clusterid.ImageOf(&records, 0, replayed, clusterid.Image{}))
+	p.hold(contents)
+	return true
+}
+
+// installSnapshot makes a follower's state machine load the snapshot that has replaced its log, because the records that
+// it has not replayed are gone. See KIP-630.
+func (s *System) installSnapshot(p *Process) bool {
 	p.Held = [maxHeld]Contents{}
-	p.hold(got)
+	p.hold(p.Receiving)
 	if !p.controls() {
-		return
+		return true
 	}
 	c := p.controller()
 	if c.Phase != bootstrap.Standby && !s.rules.uncorrected {
@@ -24,124 +64,84 @@ func (s *System) install(p *Process) {
 	}
 	s.boot.LoadSnapshot(&c)
 	p.takeController(c)
+	return true
 }
 
-// loseRecords makes a process restart without the end of its log, and with a floor. Below its log start, only an older
-// snapshot can remain. Its other files stay, or stay deleted. See docs/repair.md.
-func (s *System) loseRecords(p *Process, from *contract.Step[kraft.Replica, kraft.Msg], out *stepList) {
-	if start := from.Next.LogStart; s.model.Bootstraps && 0 < start && start < p.LogStart {
-		log := metadata(&p.Log)
-		if !s.rules.Bootstrap.MaySnapshot(bootstrap.EffectOf(&log, uint8(start)).Image) {
-			return
+// crash is a power loss, in which the replica, the controller and the node may each lose unflushed data. way and undone
+// select the losses of the last two.
+func (s *System) crash(p *Process, way, undone int) bool {
+	p.Receiving, p.Claimed = Contents{}, 0
+	if s.model.Bootstraps && p.controls() {
+		c := p.controller()
+		if !s.boot.Crash(&c, way) {
+			return false
 		}
+		p.takeController(c)
 	}
-	s.crash(p, from, out)
+	if s.model.ClusterID {
+		n := p.node()
+		if !s.ids.Crash(&n, undone) {
+			return false
+		}
+		p.takeNode(n)
+	}
+	return true
 }
 
-// crash models a power loss, in which the replica, the controller and the node may each lose unflushed data. Like
-// the replica's crash, it ends in a restart.
-func (s *System) crash(p *Process, from *contract.Step[kraft.Replica, kraft.Msg], out *stepList) {
-	for way := range bootstrap.Survivors {
-		for keep := range 1 << clusterid.MaxDirs {
-			next := *p
-			next.Replica, next.Receiving, next.Claimed = from.Next, Contents{}, 0
-			if next.Losses != p.Losses {
-				next.hold(next.contents(uint8(next.LogStart)))
-			}
-			if s.model.Bootstraps && p.controls() {
-				c := p.controller()
-				if !s.boot.Crash(&c, way) {
-					continue
-				}
-				next.takeController(c)
-			} else if way > 0 {
-				continue
-			}
-			if s.model.ClusterID {
-				n := p.node()
-				if !s.ids.Crash(&n, keep) {
-					continue
-				}
-				next.takeNode(n)
-			} else if keep > 0 {
-				continue
-			}
-			if next.Role != kraft.Down {
-				s.restart(&next)
-			}
-			s.pass(p, &next, from, out)
-		}
+// restart starts the node and the controller of a process that has crashed. The high watermark is not stored, so the
+// state machine has only its snapshot.
+func (s *System) restart(p *Process) bool {
+	if s.model.ClusterID {
+		s.restartNode(p)
 	}
+	if s.model.Bootstraps && p.Controller.Meta != 0 {
+		c := p.controller()
+		s.boot.Start(&c, bootstrap.No)
+		if to := s.rules.LoadedAtStart(p); to > c.Loaded {
+			c.Loaded, c.Image = to, c.ImageAt(to)
+		}
+		p.takeController(c)
+	}
+	return true
 }
 
-// deliverRequest lets the replica answer a request, over the connection that it came on.
-func (s *System) deliverRequest(p *Process, m Msg, out *stepList) {
-	if m.Purpose == ForScan {
-		m.Epoch = p.Election.Epoch
-	}
-	first, sender := len(out.List), m.Src
-	if !m.Anonymous {
-		m.Src = s.model.nodeID(sender)
-	}
-	s.handle(p, &m, out)
-	for i := first; i < len(out.List); i++ {
-		if step := &out.List[i]; step.SendN > 0 {
-			step.Sends[0].Purpose, step.Sends[0].Elsewhere = m.Purpose, m.Elsewhere
-			step.Sends[0].Dst = sender
-		}
-	}
+// accepts reports whether a replica handles the message m in its action a. It compares a request's cluster id with its own,
+// so that a node of another cluster gets no vote and counts towards no majority. See KafkaRaftClient.hasValidClusterId.
+func (s *System) accepts(p *Process, m *Msg, a Action) bool {
+	return !s.model.ClusterID || m.Response || s.require(a, sameCluster, !s.rules.Refuses(p.Node.Mem, m))
 }
 
-// handle makes a running replica handle a message. It first compares a request's cluster id with its own, so that a
-// node of another cluster gets no vote and counts towards no majority. See KafkaRaftClient.hasValidClusterId.
-func (s *System) handle(p *Process, m *Msg, out *stepList) {
-	if s.model.LateObservers && m.Src.Index() >= s.model.Voters && p.latest().End == 0 {
-		return
+// refuse answers a request that the replica does not accept with INCONSISTENT_CLUSTER_ID. The receiver changes nothing and
+// keeps running. The sender only tries again, so the response is not modelled.
+func (s *System) refuse(p *Process) bool {
+	if s.rules.ExitsOnRefusal {
+		s.end(p)
 	}
-	refused := s.model.ClusterID && !m.Response && s.rules.Refuses(p.Node.Mem, m)
-	if refused && !s.rules.CountsRefused {
-		next := *p
-		if s.rules.ExitsOnRefusal {
-			s.end(&next)
-		}
-		s.add(p, &next, Refuse, 0, out)
-		return
+	return true
+}
+
+// complete adds the cluster id to a request that the replica sends, and the contents to the last part of a snapshot.
+func (s *System) complete(p *Process, m *Msg) {
+	if !m.Response && s.model.ClusterID {
+		n := p.node()
+		m.ID = s.rules.ClusterID.RequestID(&n)
+		m.Anonymous = m.ID == clusterid.NoID && s.rules.ReplicatesAnonymously
 	}
-	list := s.emptyList()
-	s.systemOf(p).Deliver(&p.Replica, &m.Msg, list)
-	out.Bounded |= list.Bounded
-	for i := range list.List {
-		from := &list.List[i]
-		if s.model.WholeFetches && from.SendN > 0 && isPartial(&from.Sends[0], &p.Log) {
-			continue
-		}
-		next := *p
-		if !m.Anonymous && !p.Other { // a leader keeps no progress of replica -1
-			next.Replica = from.Next
-		}
-		if refused { // the counters advance before the step is refused
-			from.SendN, from.Keep = 0, false
-			from.Instance = contract.Instance{Action: contract.ActionID(Refuse)}
-			if next.Log != p.Log || next.Election != p.Election {
-				next = *p
+	if m.Kind == kraft.FetchSnapshot && m.Response && m.Records.End() > 0 {
+		for _, c := range p.Held {
+			if c.End != 0 && kraft.Offset(c.End) == m.Snapshot.End {
+				m.Contents = c
 			}
-			s.pass(p, &next, from, out)
-			return
 		}
-		f := &next.Fetching
-		switch {
-		case f.Snapshot.End == 0:
-			next.Receiving = Contents{}
-		case m.Response && m.Kind == kraft.FetchSnapshot && f.Contents.End() > 0 && p.Fetching.Contents.End() == 0:
-			next.Receiving = m.Contents
-		case f.Contents.End() == 0:
-			next.Receiving = Contents{}
-		}
-		s.pass(p, &next, from, out)
 	}
 }
 
-// isPartial reports whether m is a Fetch response with some, but not all, of the following records of a log.
-func isPartial(m *kraft.Msg, l *kraft.Log) bool {
-	return m.Kind == kraft.Fetch && m.Records.End() > 0 && m.Offset+m.Records.End() < l.End()
+// receive keeps the contents of a snapshot whose last part the replica has just handled. hadAll is set if it had that part before.
+func (p *Process) receive(m *Msg, hadAll bool) {
+	switch f := &p.Fetching; {
+	case f.Snapshot.End == 0 || f.Contents.End() == 0:
+		p.Receiving = Contents{}
+	case m.Response && m.Kind == kraft.FetchSnapshot && !hadAll:
+		p.Receiving = m.Contents
+	}
 }

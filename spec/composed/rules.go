@@ -1,6 +1,7 @@
 package composed
 
 import (
+	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/spec/bootstrap"
 	"github.com/quorate/quorate/spec/clusterid"
 	"github.com/quorate/quorate/spec/kraft"
@@ -44,6 +45,7 @@ type Rules struct {
 	// DiscardsDirectory makes it draw a new directory id when it drops its log.
 	DiscardsDirectory bool
 
+	drop        module.Drop
 	uncorrected bool
 }
 

@@ -6,8 +6,8 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// Process is one replica with its controller and node. The log fields of the controller and the node are zero,
-// because the replica holds the log.
+// Process is one replica with its controller and node. Only the replica has a log, which the other two
+// see through their views.
 type Process struct {
 	kraft.Replica
 	// Controller has the bootstrap files and the state machine.
@@ -25,7 +25,7 @@ type Process struct {
 
 	// Scan is what a node without an id has read.
 	Scan Scan
-	// Peer identifies the connection over which it has read that (see connectionTo), or is 0.
+	// Peer identifies the connection over which it has read that, or is 0.
 	Peer uint8
 	// Earlier is set until a node of an earlier release restarts.
 	Earlier Earlier

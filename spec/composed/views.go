@@ -16,11 +16,13 @@ func Views(run kraft.Run) (bootstrap.Record, clusterid.Record) {
 	return forController(run), forNode(run)
 }
 
+// forController returns a record as a controller sees it.
 func forController(run kraft.Run) bootstrap.Record {
 	r := recordIn(run)
 	return bootstrap.NewRecord(controllerKinds[r.Kind], uint8(run.Epoch), r.Source)
 }
 
+// forNode returns a record as a node sees it.
 func forNode(run kraft.Run) clusterid.Record {
 	r, cluster := recordIn(run), 0
 	if isForeign(run) {
@@ -29,7 +31,7 @@ func forNode(run kraft.Run) clusterid.Record {
 	return clusterid.NewRecord(r.nodeKind(), uint8(run.Epoch), cluster, r.ID)
 }
 
-// metadata converts a replica's log to a controller's view of it.
+// metadata converts each record of a replica's log with forController.
 func metadata(l *kraft.Log) (out bootstrap.Log) {
 	at := 0
 	for _, run := range l.Runs() {
@@ -43,7 +45,7 @@ func metadata(l *kraft.Log) (out bootstrap.Log) {
 
 var errLogTooLong = fmt.Errorf("the log has more than %d records: lower records or epochs", clusterid.MaxLog)
 
-// ids converts a replica's log to a node's view of it.
+// ids converts each record of a replica's log with forNode.
 func ids(l *kraft.Log) (out clusterid.Log) {
 	if l.End() > clusterid.MaxLog {
 		panic(errLogTooLong)
@@ -69,7 +71,7 @@ func (p *Process) controller() bootstrap.Controller {
 	return c
 }
 
-// takeController copies a controller's fields other than the log.
+// takeController stores c as p.Controller, without the variables that controller() fills in.
 func (p *Process) takeController(c bootstrap.Controller) {
 	c.Log, c.LogStart, c.Epoch, c.Leading = bootstrap.Log{}, 0, 0, bootstrap.No
 	c.Snap, c.SnapVersion, c.SnapRest = 0, bootstrap.NoContent, bootstrap.NoContent
@@ -81,19 +83,22 @@ func (p *Process) node() clusterid.Node {
 	n, held := p.Node, p.latest()
 	n.Log, n.LogStart, n.HighWatermark = ids(&p.Log), uint8(p.LogStart), p.known()
 	n.SnapVersion, n.SnapID = held.KnowsID, held.ID
-	n.Leader = 1 // the first cluster
+	n.Leader = 1 // a process has only one cluster to fetch from
 	return n
 }
 
-// takeNode copies a node's fields other than the log.
+// takeNode stores n as p.Node, without the variables that node() fills in.
 func (p *Process) takeNode(n clusterid.Node) {
 	n.Log, n.LogStart, n.HighWatermark, n.SnapVersion, n.SnapID, n.Leader = clusterid.Log{}, 0, 0, 0, clusterid.NoID, 0
 	p.Node = n
 }
 
 // contents computes the contents of a snapshot at end from the log.
-func (p *Process) contents(end uint8) Contents {
-	m, id := metadata(&p.Log), ids(&p.Log)
+func (p *Process) contents(end uint8) Contents { return contentsOf(&p.Log, end) }
+
+// contentsOf returns the effect of the records of a log below end.
+func contentsOf(l *kraft.Log, end uint8) Contents {
+	m, id := metadata(l), ids(l)
 	took := bootstrap.EffectOf(&m, end)
 	image := clusterid.ImageOf(&id, 0, end, clusterid.Image{})
 	c := Contents{End: end, Version: took.Version, Rest: took.Rest, KnowsID: image.Version, ID: image.ID}

@@ -38,7 +38,7 @@ func (c *Ctx) acceptsRecords(r *Replica) bool {
 }
 
 func ownRun(r *Replica, kind RecordKind, count int64) Run {
-	return Run{Count: count, Epoch: r.Election.Epoch, Origin: r.ID, Life: uint8(r.Life), Kind: kind}
+	return Run{Count: count, Epoch: r.Election.Epoch, Origin: r.ID, Life: r.Life, Kind: kind}
 }
 
 // AdvanceHighWatermark moves a leader's high watermark to the largest offset that a majority of the voters have

@@ -110,8 +110,7 @@ func (c *Ctx) VoterSet(r *Replica) Set {
 // VotersOf returns the voter set in effect at r.
 func (c *Ctx) VotersOf(r *Replica) Set { return c.VoterSet(r) }
 
-// IsVoter reports whether r is in its own voter set, by id and directory. A replica with a floor trusts no voter
-// set, since it may have lost the latest.
+// IsVoter reports whether r is in its own voter set, by id and directory.
 func (c *Ctx) IsVoter(r *Replica) bool {
 	return c.VoterSet(r).Has(r.ID) && c.knowsOwnDirectory(r) && !r.HasFloor()
 }

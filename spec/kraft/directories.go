@@ -38,12 +38,11 @@ func (c *Ctx) knowsOwnDirectory(r *Replica) bool {
 	return r.NewDirectory == c.knowsNewDirectory(r, r.ID) || c.awaitsUpgrade(r)
 }
 
-// forgetDirectory drops the leader's knowledge of the old directory when it adds a new one. A leader that adds
-// itself keeps its own confirmation of pending reads.
+// forgetDirectory drops the leader's knowledge of the old directory when it adds a new one.
 func (c *Ctx) forgetDirectory(r *Replica, id ID) {
 	if c.Rejoins && r.Role == Leader && id != r.ID {
 		r.End[id.Index()] = Unknown
-		r.SetLaterConfirmed(id, 0)
+		r.LaterConfirmations[id.Index()] = 0
 		r.Confirmed &^= SetOf(id)
 	}
 }

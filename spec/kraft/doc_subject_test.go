@@ -1,27 +1,45 @@
 package kraft
 
 import (
+	"errors"
+	"fmt"
 	"go/ast"
 	"go/token"
 	"go/types"
+	"maps"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 )
 
-// subject is a package of the specification, as docs/protocol.md shows it. It tracks the definitions that the printed
-// code uses, so that the page has each of them once.
-type subject struct {
+// This file reads the packages that docs/protocol.md shows, and resolves their names.
+
+// program holds those packages. It tracks the definitions that the printed code uses, so that the page has each of them once.
+type program struct {
 	*source
-	name     string
+	subjects map[string]*subject
 	info     *types.Info
 	declared map[types.Object]*ast.FuncDecl
-	// rules has the value of each rule in CleanRules.
-	rules map[string]ast.Expr
+	// rules has the value that CleanRules gives to each field of a Rules.
+	rules map[types.Object]ast.Expr
 	// pending lists the definitions that were used. shown holds those that the page has, or leaves out on purpose.
 	pending []helper
 	shown   map[ast.Node]bool
+	// deferred holds the definitions that wait until the template shows them, and described those that it only describes.
+	deferred, described map[ast.Node]bool
+	// changes caches the results of changesArguments.
+	changes map[ast.Node]bool
+	folding
+}
+
+// subject is one package of a program.
+type subject struct {
+	*program
+	name  string
+	own   *source
+	types *types.Package
 }
 
 // helper is a function, a long rule or a list that the printed code refers to.
@@ -30,43 +48,93 @@ type helper struct {
 	node ast.Node
 }
 
-// readSubject reads a package, without its imports. The protocol's own code needs none of their types.
-func readSubject(t *testing.T, name string) *subject {
-	s := &subject{
-		source: readSource(t, filepath.Join("..", name)), name: name,
-		info:     &types.Info{Types: map[ast.Expr]types.TypeAndValue{}, Defs: map[*ast.Ident]types.Object{}, Uses: map[*ast.Ident]types.Object{}},
-		declared: map[types.Object]*ast.FuncDecl{}, rules: map[string]ast.Expr{}, shown: map[ast.Node]bool{},
+// readProgram reads packages, each of which may import earlier ones.
+func readProgram(t *testing.T, names ...string) *program {
+	p := &program{
+		source:   &source{text: map[string]string{}, files: map[string]*ast.File{}},
+		subjects: map[string]*subject{},
+		info: &types.Info{
+			Types: map[ast.Expr]types.TypeAndValue{}, Defs: map[*ast.Ident]types.Object{}, Uses: map[*ast.Ident]types.Object{},
+		},
+		declared: map[types.Object]*ast.FuncDecl{},
+		rules:    map[types.Object]ast.Expr{},
+		shown:    map[ast.Node]bool{}, deferred: map[ast.Node]bool{}, described: map[ast.Node]bool{}, changes: map[ast.Node]bool{},
+		folding: folding{hidden: map[types.Object]hiding{}},
 	}
-	var files []*ast.File
-	for _, file := range s.fileNames() {
-		files = append(files, s.files[file])
-	}
-	config := types.Config{Error: func(error) {}}
-	_, _ = config.Check(name, s.positions, files, s.info) // the errors are those of the missing imports
-	for _, fn := range s.functions {
-		s.declared[s.info.Defs[fn.Name]] = fn
-	}
-	locals := map[string]ast.Expr{}
-	ast.Inspect(s.function("CleanRules").Body, func(n ast.Node) bool {
-		switch n := n.(type) {
-		case *ast.AssignStmt:
-			locals[s.code(n.Lhs[0])] = n.Rhs[0]
-			return false
-		case *ast.KeyValueExpr:
-			s.rules[s.code(n.Key)] = n.Value
-			if shared := locals[s.code(n.Value)]; shared != nil {
-				s.rules[s.code(n.Key)] = shared
-			}
-			return false
+	for _, name := range names {
+		s := &subject{program: p, name: name, own: readSource(t, filepath.Join("..", name))}
+		maps.Copy(p.text, s.own.text)
+		maps.Copy(p.files, s.own.files)
+		var files []*ast.File
+		for _, file := range s.own.fileNames() {
+			files = append(files, s.files[file])
 		}
-		return true
-	})
-	return s
+		config := types.Config{Importer: p, Error: func(error) {}}
+		s.types, _ = config.Check(name, positions, files, p.info) // the errors are those of the missing imports
+		for _, fn := range s.own.functions {
+			p.declared[p.info.Defs[fn.Name]] = fn
+		}
+		s.readRules()
+		p.subjects[name] = s
+	}
+	return p
+}
+
+// Import implements types.Importer. The protocol's own code needs no types of other packages.
+func (p *program) Import(importPath string) (*types.Package, error) {
+	if s := p.subjects[path.Base(importPath)]; s != nil {
+		return s.types, nil
+	}
+	return nil, errors.ErrUnsupported
+}
+
+// refuse ends the generation, because the page would misstate some code.
+func refuse(n ast.Node, format string, args ...any) {
+	panic(fmt.Errorf("%s: docs/protocol.md cannot show this: %s", positions.Position(n.Pos()), fmt.Sprintf(format, args...)))
+}
+
+// readRules reads CleanRules, which must consist of definitions and one literal.
+func (s *subject) readRules() {
+	locals := map[string]ast.Expr{}
+	for _, statement := range s.own.function("CleanRules").Body.List {
+		if local, ok := statement.(*ast.AssignStmt); ok && local.Tok == token.DEFINE {
+			locals[s.code(local.Lhs[0])] = local.Rhs[0]
+			continue
+		}
+		result, ok := statement.(*ast.ReturnStmt)
+		if !ok || !strings.HasPrefix(s.code(result), "return &Rules{") {
+			refuse(statement, "set each rule in the literal that CleanRules returns")
+		}
+		for _, element := range result.Results[0].(*ast.UnaryExpr).X.(*ast.CompositeLit).Elts {
+			rule := element.(*ast.KeyValueExpr)
+			value := rule.Value
+			if shared := locals[s.code(value)]; shared != nil {
+				value = shared
+			}
+			s.rules[s.objectOf(rule.Key)] = value
+		}
+	}
+}
+
+// objectOf returns the object that a name or a selector refers to, or nil.
+func (p *program) objectOf(e ast.Expr) types.Object {
+	switch e := ast.Unparen(e).(type) {
+	case *ast.Ident:
+		return p.info.ObjectOf(e)
+	case *ast.SelectorExpr:
+		return p.info.Uses[e.Sel]
+	}
+	return nil
+}
+
+// subjectOf returns the package that has some code.
+func (p *program) subjectOf(n ast.Node) *subject {
+	return p.subjects[filepath.Base(filepath.Dir(p.file(n)))]
 }
 
 // typeName returns the name of an expression's type, or of the type that it points to.
-func (s *subject) typeName(e ast.Expr) string {
-	t := s.info.TypeOf(e)
+func (p *program) typeName(e ast.Expr) string {
+	t := p.info.TypeOf(e)
 	if pointer, ok := t.(*types.Pointer); ok {
 		t = pointer.Elem()
 	}
@@ -77,45 +145,91 @@ func (s *subject) typeName(e ast.Expr) string {
 }
 
 // isContext reports whether an expression only gives access to constants, rules or the network.
-func (s *subject) isContext(e ast.Expr) bool {
-	return slices.Contains([]string{"Ctx", "machine", "Model", "Rules", "Outbox", "Quorum"}, s.typeName(e))
+func (p *program) isContext(e ast.Expr) bool {
+	return slices.Contains([]string{"Ctx", "machine", "System", "Model", "Rules", "Outbox", "Quorum"}, p.typeName(e))
 }
 
-// ruleName returns the name of the rule that an expression selects, or "".
-func (s *subject) ruleName(e ast.Expr) string {
-	if selector, ok := e.(*ast.SelectorExpr); ok && s.typeName(selector.X) == "Rules" {
+// isRule reports whether an expression selects a rule.
+func (p *program) isRule(e ast.Expr) bool {
+	selector, ok := e.(*ast.SelectorExpr)
+	return ok && p.typeName(selector.X) == "Rules"
+}
+
+// target returns the signature and the body of the function or the rule that a call runs, or nil for one of another program.
+func (p *program) target(call *ast.CallExpr) (*ast.FuncType, *ast.BlockStmt) {
+	callee := call.Fun
+	if rule := p.rules[p.objectOf(callee)]; rule != nil {
+		callee = rule
+	}
+	if literal, ok := callee.(*ast.FuncLit); ok {
+		return literal.Type, literal.Body
+	}
+	if fn := p.declared[p.objectOf(callee)]; fn != nil {
+		return fn.Type, fn.Body
+	}
+	return nil, nil
+}
+
+// reach visits the nodes of a function, and those of the rules and helpers that it uses. It does not enter other actions.
+func (p *program) reach(fn *ast.FuncDecl, visit func(ast.Node)) {
+	seen := map[ast.Node]bool{}
+	var enter func(body ast.Node)
+	enter = func(body ast.Node) {
+		if seen[body] {
+			return
+		}
+		seen[body] = true
+		ast.Inspect(body, func(n ast.Node) bool {
+			visit(n)
+			if name, ok := n.(*ast.Ident); ok {
+				object := p.info.Uses[name]
+				if rule := p.rules[object]; rule != nil && !p.isContext(rule) {
+					enter(rule)
+				} else if callee := p.declared[object]; callee != nil && !p.isAction(callee) {
+					enter(callee.Body)
+				}
+			}
+			return true
+		})
+	}
+	enter(fn.Body)
+}
+
+func (p *program) hasGuards(body *ast.BlockStmt) (has bool) {
+	ast.Inspect(body, func(n ast.Node) bool {
+		call, ok := n.(*ast.CallExpr)
+		has = has || ok && isGuard(call)
+		return !has
+	})
+	return has
+}
+
+func isGuard(call *ast.CallExpr) bool { return strings.EqualFold(method(call), "Require") }
+
+func method(e *ast.CallExpr) string {
+	if selector, ok := e.Fun.(*ast.SelectorExpr); ok {
 		return selector.Sel.Name
 	}
 	return ""
 }
 
-func (s *subject) hasGuards(fn *ast.FuncDecl) bool {
-	return strings.Contains(s.code(fn.Body), ".Require(")
-}
+func capitalized(name string) string { return strings.ToUpper(name[:1]) + name[1:] }
 
 // use notes that printed code refers to a name.
-func (s *subject) use(name *ast.Ident) {
-	object := s.info.Uses[name]
-	if fn := s.declared[object]; fn != nil {
-		s.pending = append(s.pending, helper{name.Name, fn})
+func (p *program) use(name *ast.Ident) {
+	object := p.info.Uses[name]
+	if fn := p.declared[object]; fn != nil {
+		p.pending = append(p.pending, helper{name.Name, fn})
 	} else if v, ok := object.(*types.Var); ok && v.Parent() == v.Pkg().Scope() {
-		s.pending = append(s.pending, helper{name.Name, s.initialValue(v.Pos())})
+		p.pending = append(p.pending, helper{name.Name, p.initialValue(v.Pos())})
 	} else if c, ok := object.(*types.Const); ok && c.Pkg() != nil && c.Type() == types.Typ[types.UntypedInt] {
-		s.pending = append(s.pending, helper{name.Name, s.initialValue(c.Pos())})
+		p.pending = append(p.pending, helper{name.Name, p.initialValue(c.Pos())})
 	}
 }
 
-func (s *subject) useRule(name string, rule *ast.FuncLit) {
-	s.pending = append(s.pending, helper{name, rule})
-}
-
-func (s *subject) useValue(name string, value ast.Expr) {
-	s.pending = append(s.pending, helper{name, value})
-}
-
 // initialValue returns the expression of the variable or constant that is declared at a position.
-func (s *subject) initialValue(at token.Pos) (value ast.Node) {
-	ast.Inspect(s.files[s.positions.Position(at).Filename], func(n ast.Node) bool {
+func (p *program) initialValue(at token.Pos) (value ast.Node) {
+	ast.Inspect(p.files[positions.Position(at).Filename], func(n ast.Node) bool {
 		if spec, ok := n.(*ast.ValueSpec); ok && spec.Names[0].Pos() == at && len(spec.Values) > 0 {
 			value = spec.Values[0]
 		}
@@ -126,98 +240,84 @@ func (s *subject) initialValue(at token.Pos) (value ast.Node) {
 
 // lookUp returns a function by its name, or a method as Type.Name. Methods of the context need no type.
 func (s *subject) lookUp(name string) *ast.FuncDecl {
-	i := slices.IndexFunc(s.functions, func(fn *ast.FuncDecl) bool { return s.qualified(fn) == name })
+	i := slices.IndexFunc(s.own.functions, func(fn *ast.FuncDecl) bool { return s.qualified(fn) == name })
 	if i < 0 {
-		panic("the page's template names " + name + ", which package " + s.name + " lacks")
+		s.lacks(name)
 	}
-	return s.functions[i]
+	return s.own.functions[i]
 }
 
-func (s *subject) qualified(fn *ast.FuncDecl) string {
-	if fn.Recv == nil || s.isContext(fn.Recv.List[0].Type) {
+// field returns a field, which is named as Type.Field.
+func (s *subject) field(name string) types.Object {
+	typeName, fieldName, _ := strings.Cut(name, ".")
+	var field types.Object
+	if declared := s.types.Scope().Lookup(typeName); declared != nil {
+		field, _, _ = types.LookupFieldOrMethod(declared.Type(), true, s.types, fieldName)
+	}
+	if field == nil {
+		s.lacks(name)
+	}
+	return field
+}
+
+func (s *subject) lacks(name string) {
+	panic(fmt.Errorf("%s names %s, which package %s lacks", pageTemplate, name, s.name))
+}
+
+// matching returns the functions with the given names, and those in the files that match a pattern among the names.
+func (s *subject) matching(names string) (list []*ast.FuncDecl) {
+	for name := range strings.FieldsSeq(names) {
+		if !strings.HasSuffix(name, ".go") {
+			list = append(list, s.lookUp(name))
+			continue
+		}
+		for _, fn := range s.own.functions {
+			if inFile, _ := filepath.Match(name, s.base(fn)); inFile {
+				list = append(list, fn)
+			}
+		}
+	}
+	return list
+}
+
+func (p *program) qualified(fn *ast.FuncDecl) string {
+	if fn.Recv == nil || p.isContext(fn.Recv.List[0].Type) {
 		return fn.Name.Name
 	}
-	return s.typeName(fn.Recv.List[0].Type) + "." + fn.Name.Name
+	return p.typeName(fn.Recv.List[0].Type) + "." + fn.Name.Name
 }
 
-// isAction reports whether a function is a step of the protocol.
-func (s *subject) isAction(fn *ast.FuncDecl) bool {
-	if fn.Recv == nil || s.typeName(fn.Recv.List[0].Type) != "Ctx" {
+// isAction reports whether a function is a step of the protocol, or a part of one.
+func (p *program) isAction(fn *ast.FuncDecl) bool {
+	if fn.Recv == nil {
 		return false
 	}
-	if s.name == "kraft" {
-		_, isListed := ActionNamed(fn.Name.Name)
-		return isListed
-	}
+	receiver := p.typeName(fn.Recv.List[0].Type)
 	isPredicate := strings.HasPrefix(fn.Doc.Text(), fn.Name.Name+" reports whether")
-	return fn.Name.IsExported() && !isPredicate && fn.Name.Name != "Require"
+	switch p.subjectOf(fn).name {
+	case "kraft":
+		_, isListed := ActionNamed(fn.Name.Name)
+		return receiver == "Ctx" && isListed
+	case "composed":
+		inActions := slices.Contains([]string{"controller.go", "node.go", "scan.go", "replica.go"}, p.base(fn))
+		return receiver == "System" && inActions && strings.HasSuffix(p.code(fn.Type), ") bool") && !isPredicate
+	}
+	return receiver == "Ctx" && fn.Name.IsExported() && !isPredicate && fn.Name.Name != "Require"
 }
 
 // base returns the name of a node's file, without the directory.
-func (s *subject) base(n ast.Node) string { return filepath.Base(s.file(n)) }
+func (p *program) base(n ast.Node) string { return filepath.Base(p.file(n)) }
+
+// isExtension reports whether code belongs to one of Quorate's extensions.
+func (p *program) isExtension(n ast.Node) bool { return strings.HasPrefix(p.base(n), "ext_") }
+
+// isProperty reports whether code defines or evaluates properties, and is no part of a step.
+func (p *program) isProperty(n ast.Node) bool {
+	return p.base(n) == "invariants.go" || p.base(n) == "prop_check.go"
+}
 
 // comment returns a function's comment without the rules that it quotes.
 func comment(fn *ast.FuncDecl) string {
 	text, _, _ := strings.Cut(fn.Doc.Text(), "\nRules:\n")
 	return strings.TrimSpace(text)
-}
-
-// head prints the name and the parameters of a function.
-func (s *subject) head(fn *ast.FuncDecl) string {
-	name := fn.Name.Name
-	if fn.Recv != nil && !s.isContext(fn.Recv.List[0].Type) {
-		receiver := fn.Recv.List[0]
-		name = "(" + receiver.Names[0].Name + " " + s.typeName(receiver.Type) + ") " + name
-	}
-	return name + formula{subject: s}.signature(fn.Type, !s.isAction(fn))
-}
-
-// print returns the lines of a definition, and marks it as shown. A helper's comment comes with it.
-func (s *subject) print(h helper) []string {
-	s.shown[h.node] = true
-	b := block{formula: formula{subject: s}}
-	switch n := h.node.(type) {
-	case *ast.FuncLit:
-		return braced("func "+h.name+b.signature(n.Type, true), b.lines(n.Body.List))
-	case *ast.FuncDecl:
-		b.isAction = s.isAction(n)
-		b.isGuarded = b.isAction || s.hasGuards(n)
-		body := b.lines(n.Body.List)
-		if last := len(body) - 1; last > 0 && body[last] == "return" {
-			body = body[:last]
-		}
-		if b.isAction {
-			return slices.Concat([]string{s.head(n) + " {"}, indented(body), []string{"}"})
-		}
-		return append(commentLines(comment(n)), braced("func "+s.head(n), body)...)
-	}
-	return []string{h.name + " = " + b.text(h.node.(ast.Expr))}
-}
-
-// isOperator reports whether the page only describes a function, because its code concerns the storage of values.
-func (s *subject) isOperator(n ast.Node) bool {
-	fn, ok := n.(*ast.FuncDecl)
-	if !ok || fn.Doc == nil {
-		return false
-	}
-	file := s.base(fn)
-	isStorage := strings.HasPrefix(file, "data_") || file == "model_pack.go" || file == "prop_history.go"
-	return isStorage || strings.HasPrefix(s.qualified(fn), "Set") && file == "state.go"
-}
-
-// helpers returns the definitions that were used and are not shown yet, with those that they use in turn. Operators have
-// their own list, and those of extensions wait until withExtensions is set.
-func (s *subject) helpers(withExtensions bool) (lines []string) {
-	for i := 0; i < len(s.pending); i++ {
-		h := s.pending[i]
-		if h.node == nil || s.shown[h.node] || s.isOperator(h.node) {
-			continue
-		}
-		fn, isFunction := h.node.(*ast.FuncDecl)
-		if isFunction && s.isAction(fn) || !withExtensions && strings.HasPrefix(s.base(h.node), "ext_") {
-			continue
-		}
-		lines = append(append(lines, ""), s.print(h)...)
-	}
-	return lines
 }

@@ -27,9 +27,11 @@ const (
 
 var ruleCall = regexp.MustCompile(`\bc\.Rules\.(\w+)\(`)
 
+// positions is shared by all sources, so that one can print the code of another.
+var positions = token.NewFileSet()
+
 // source holds the parsed files of a package, without its tests.
 type source struct {
-	positions *token.FileSet
 	text      map[string]string // by file
 	files     map[string]*ast.File
 	functions []*ast.FuncDecl
@@ -38,13 +40,13 @@ type source struct {
 func readSource(t *testing.T, dir string) *source {
 	names, err := filepath.Glob(filepath.Join(dir, "*.go"))
 	require.NoError(t, err)
-	s := &source{positions: token.NewFileSet(), text: map[string]string{}, files: map[string]*ast.File{}}
+	s := &source{text: map[string]string{}, files: map[string]*ast.File{}}
 	for _, name := range names {
 		if strings.HasSuffix(name, "_test.go") {
 			continue
 		}
 		s.text[name] = readText(t, name)
-		f, err := parser.ParseFile(s.positions, name, s.text[name], parser.ParseComments)
+		f, err := parser.ParseFile(positions, name, s.text[name], parser.ParseComments)
 		require.NoError(t, err)
 		s.files[name] = f
 		for _, d := range f.Decls {
@@ -58,9 +60,9 @@ func readSource(t *testing.T, dir string) *source {
 
 func (s *source) fileNames() []string { return slices.Sorted(maps.Keys(s.files)) }
 
-func (s *source) file(n ast.Node) string { return s.positions.Position(n.Pos()).Filename }
+func (s *source) file(n ast.Node) string { return positions.Position(n.Pos()).Filename }
 
-func (s *source) offset(p token.Pos) int { return s.positions.Position(p).Offset }
+func (s *source) offset(p token.Pos) int { return positions.Position(p).Offset }
 
 func (s *source) code(n ast.Node) string {
 	return s.text[s.file(n)][s.offset(n.Pos()):s.offset(n.End())]

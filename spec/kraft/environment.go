@@ -37,8 +37,7 @@ func stop(r *Replica, log Log) {
 // Survivors returns the logs that a crash may leave, smallest first. Of an unflushed append, any prefix of its
 // batches may survive (recovery truncates at the first incomplete one). An unflushed truncation may be applied
 // fully, partly or not at all. If records were appended before a truncation was flushed, batches of the old tail
-// may follow the new ones, indistinguishably. A crash cannot make a flushed record unreadable; that is
-// [LoseRecords].
+// may follow the new ones, indistinguishably. A crash cannot make a flushed record unreadable.
 func Survivors(r *Replica) []Log {
 	var logs []Log
 	keep := func(l Log) {

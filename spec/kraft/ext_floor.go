@@ -4,27 +4,13 @@ package kraft
 // such rule, and needs no change to lead or follow such a replica.
 //
 // The replica stores a floor, a position that is at least as up to date as its log was. Until its flushed log reaches
-// the floor, it acts as an observer that never stands ([Ctx.IsVoter], electable), and that votes only for candidates
+// the floor, it acts as an observer that never stands (electable), and that votes only for candidates
 // whose logs reach the floor (mayGrant). It thus votes as if it still had every record that it acknowledged. Its
-// fetches count as usual, since they acknowledge only what it has.
-
-// Position is the end of a log: its end offset, and the epoch of its last record. The zero value is that of an empty
-// log. Every log reaches it, so it also stands for no floor.
-type Position struct {
-	End   Offset
-	Epoch Epoch
-}
+// fetches count as usual, since they acknowledge only what it has. It trusts no voter set, since it may have lost
+// the latest ([Ctx.IsVoter]).
 
 // Beyond is an offset that no log reaches.
 const Beyond Offset = 1 << 62
-
-// Reaches reports whether a log that ends at p is at least as up to date as one that ends at q.
-func (p Position) Reaches(q Position) bool {
-	return p.Epoch > q.Epoch || p.Epoch == q.Epoch && p.End >= q.End
-}
-
-// Position returns the position at which the log ends.
-func (l *Log) Position() Position { return Position{End: l.End(), Epoch: l.LastEpoch()} }
 
 // PositionAt returns the position of r's log below an offset.
 func (r *Replica) PositionAt(end Offset) Position {
@@ -33,6 +19,14 @@ func (r *Replica) PositionAt(end Offset) Position {
 
 // HasFloor reports whether r may lack records that it has acknowledged.
 func (r *Replica) HasFloor() bool { return r.Floor != Position{} }
+
+// floorExceeds reports whether a log that ends at p may lack records that r has acknowledged and lost.
+func (r *Replica) floorExceeds(p Position) bool { return r.HasFloor() && !p.Reaches(r.Floor) }
+
+// floorStandsIn reports whether r has acknowledged a leader's records below hw, and votes as if it still had them.
+func (r *Replica) floorStandsIn(leader *Replica, hw Offset) bool {
+	return r.HasFloor() && leader.End[r.ID.Index()] >= hw && r.Floor.Reaches(leader.PositionAt(hw))
+}
 
 // LoseRecords stops the process if it runs, and leaves only the records below a.Remaining, with the snapshots that end
 // there or before. If that is below the log start, the replica has only an older snapshot that ends there, or nothing.
@@ -61,8 +55,8 @@ func (c *Ctx) LoseRecords(r *Replica, a Args, _ *Outbox) bool {
 	return true
 }
 
-// floorAfterLoss implements [Rules.FloorAfterLoss]. No record has a later epoch than the stored one, and epoch 0 has
-// none. Another loss never lowers the floor.
+// floorAfterLoss returns a position that covers the old log. No record has a later epoch than the stored one, and epoch 0
+// has none. Another loss never lowers the floor.
 func floorAfterLoss(_ *Ctx, old, _ *Replica, knowsEnd bool) Position {
 	bound := old.Disk.Position()
 	if !knowsEnd && old.Stored.Epoch > 0 {
@@ -77,11 +71,11 @@ func floorAfterLoss(_ *Ctx, old, _ *Replica, knowsEnd bool) Position {
 // AsksEnd reports whether r follows the leader of its floor's epoch, and does not know the floor's offset. That leader
 // may never write a record of a later epoch, so r asks where its log ends: r cannot have had more of that epoch.
 func (r *Replica) AsksEnd() bool {
-	return r.Role == Follower && r.Floor == Position{End: Beyond, Epoch: r.Election.Epoch}
+	return r.HasFloor() && r.Role == Follower && r.Floor == Position{End: Beyond, Epoch: r.Election.Epoch}
 }
 
-// fetchFrom implements [Rules.FetchFrom]. A fetch from beyond the leader's log acknowledges nothing. It diverges, so
-// its response has the end of that log.
+// fetchFrom returns the log end that a fetch claims. A fetch from beyond the leader's log acknowledges nothing. It diverges,
+// so its response has the end of that log.
 func fetchFrom(r *Replica) (Offset, Epoch) {
 	if r.AsksEnd() {
 		return r.Floor.End, r.Floor.Epoch
@@ -101,8 +95,8 @@ func (c *Ctx) lowerFloor(r *Replica, m *Msg) {
 	}
 }
 
-// leaderEnd implements [Rules.LeaderEnd]. The request must have been sent since the last loss. After an earlier one,
-// the replica may have fetched and acknowledged more.
+// leaderEnd returns the end of the leader's log, if m shows it. The request must have been sent since the last loss. After an
+// earlier one, the replica may have fetched and acknowledged more.
 func leaderEnd(r *Replica, m *Msg) Offset {
 	if m.Offset == Beyond && m.Diverging && m.Losses == r.Losses {
 		return m.DivergingEnd

@@ -22,7 +22,8 @@ func (r *Replica) SetLaterConfirmed(by ID, n int) { r.LaterConfirmations[by.Inde
 
 // StartRead begins a linearizable read at a leader. The leader records its high watermark, which must be in its own
 // epoch, and then needs a majority to confirm its leadership. Kafka does not serve such reads. This is the read
-// index of the Raft dissertation, section 6.4, implemented with BeginQuorumEpoch.
+// index of the Raft dissertation, section 6.4, implemented with BeginQuorumEpoch: a request names the last read, and
+// its response confirms that the voter still followed the leader when that read began.
 //
 // With a.Overlap, the read may begin while earlier ones are pending. They are served in order.
 //
@@ -100,4 +101,14 @@ func (c *Ctx) nextRead(r *Replica) {
 			r.SetLaterConfirmed(id, n-1)
 		}
 	}
+}
+
+// linearizableRead holds if a read sees every record that was exposed before it began. Of overlapping reads it checks
+// the last. That suffices in a model, which also has the behaviour in which no later read begins.
+func linearizableRead(old, now *Replica, g *Ghost) bool {
+	if !old.Reading {
+		return true
+	}
+	served := !now.Reading && now.Role == Leader && now.Election.Epoch == old.Election.Epoch
+	return !served || old.ReadOffset >= g.ReadFloor[now.ID.Index()]
 }

@@ -1,11 +1,7 @@
 package kraft
 
 // Rules that keep a replica from being stuck beside a working quorum. They use only Kafka's messages, but Kafka
-// lacks all except the first (docs/findings.md, leader-without-address and observer-ahead).
-
-// mayBeRemoved reports whether a follower may ask others for the leader, although it is a voter in its own set. It may
-// have missed its removal, so that no leader contacts it, and all voters that it knows may be gone.
-func (c *Ctx) mayBeRemoved(r *Replica) bool { return c.Dynamic && !r.HasFetched }
+// lacks them (docs/findings.md, leader-without-address and observer-ahead).
 
 // MayOmitLeader reports whether r's responses may name no leader although r knows one. A response that names a leader
 // must have its address. Addresses are not modelled, but r is sure to have it if both are in r's voter set, or if it
@@ -37,8 +33,9 @@ func (c *Ctx) SkipEpochs(r *Replica, a Args, _ *Outbox) bool {
 // to one. Every leader thus works for that long, whatever observers send.
 const skipPatience = 5
 
-// skipsFor implements [Rules.SkipsFor]. A sender with records of a later epoch, or more of this one, shows that the
-// leader is deposed or that the voters have lost records. It must not be made to truncate those.
+// skipsFor reports whether a leader skips to the epoch of the fetch m. A sender with records of a later epoch, or more of
+// this one, shows that the leader is deposed or that the voters have lost records.
+// It must not be made to truncate those.
 func skipsFor(r *Replica, m *Msg, waited int) bool {
 	epoch := r.Election.Epoch
 	hasMore := m.LastEpoch > epoch || m.LastEpoch == epoch && m.Offset > r.Log.End()

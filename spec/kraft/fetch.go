@@ -23,16 +23,18 @@ func (c *Ctx) SendFetch(r *Replica, a Args, out *Outbox) bool {
 	return true
 }
 
+// mayBeRemoved reports whether a follower may ask others for the leader, although it is a voter in its own set. It may
+// have missed its removal, so that no leader contacts it, and all voters that it knows may be gone.
+func (c *Ctx) mayBeRemoved(r *Replica) bool { return c.Dynamic && !r.HasFetched }
+
 // HandleFetchRequest makes a leader respond with any non-empty prefix of the following records, with the point
 // where the logs diverge, or with the snapshot to fetch instead. A valid fetch acknowledges all earlier records,
-// and may move the high watermark. A fetch that finds no new records may be parked: its progress counts
-// immediately, and its response comes later and may be pipelined (ext_pipeline.go). See KIP-595,
-// KafkaRaftClient.handleFetchRequest and tryCompleteFetchRequest.
+// and may move the high watermark. A parked fetch counts at once, and stays in flight until a later step answers it.
+// See KIP-595, KafkaRaftClient.handleFetchRequest and tryCompleteFetchRequest.
 //
 // Rules:
 //
-//	EpochEnd = (*Replica).EndOffsetForEpoch
-//	BelowLog = BelowLog, in snapshot.go
+//	Tells(r, _) = r.HighWatermark
 func (c *Ctx) HandleFetchRequest(r *Replica, m *Msg, a Args, out *Outbox) bool {
 	if !c.Require(IsUp, r.Role != Down) {
 		return false
@@ -40,41 +42,80 @@ func (c *Ctx) HandleFetchRequest(r *Replica, m *Msg, a Args, out *Outbox) bool {
 	if a.From > 0 {
 		return c.answerPipelined(r, m, a, out)
 	}
-	e := NoErrorCode
-	switch {
-	case m.Epoch < r.Election.Epoch:
-		e = FencedLeaderEpoch
-	case m.Epoch > r.Election.Epoch:
-		e = UnknownLeaderEpoch
-	case !c.Require(ServesFetch, r.Role == Leader):
-		e = NotLeaderOrFollower
-	}
-	endEpoch, end := c.Rules.EpochEnd(r, m.LastEpoch)
-	valid := m.Offset >= r.LogStart && (m.Offset == 0 || endEpoch == m.LastEpoch && m.Offset <= end)
-	below := e == NoErrorCode && !c.Require(NotBelowLog, !c.Rules.BelowLog(r, m))
-	valid = valid && !below
-	most := int64(0)
-	if e == NoErrorCode && valid {
-		most = int64(r.Log.End() - m.Offset)
-	}
-	if !c.Require(PrefixInRange, a.Records >= 0 && a.Records <= most && (a.Records > 0 || most == 0 || a.Park)) {
+	answer := c.validateFetch(r, m)
+	valid := answer.Error == NoErrorCode && answer.Snapshot.End == 0 && !answer.Diverging
+	if !c.Require(PrefixInRange, isPrefix(r, m, a, valid)) {
 		return false
 	}
-	if e != NoErrorCode {
-		out.send(fetchResponse(r, m, e, Unknown))
+	if answer.Error != NoErrorCode {
+		out.send(answer)
 		return true
 	}
 	c.countFetch(r, m, valid)
-	switch {
-	case a.Park:
-	case below:
-		c.answerWithSnapshot(r, m, out)
-	case valid:
-		c.answerWithRecords(r, m, a.Records, out)
-	default:
-		c.answerWithDivergence(r, m, endEpoch, end, out)
+	if a.Park {
+		return true // m stays in flight
 	}
+	answer.HighWatermark = c.Rules.Tells(r, m)
+	if valid {
+		answer.Records = r.Log.Slice(m.Offset, m.Offset+Offset(a.Records))
+	}
+	c.sometimes(DivergenceFound.If(answer.Diverging))
+	out.send(answer)
 	return true
+}
+
+// validateFetch begins the response to a fetch. Unless the sender's log is a prefix of the leader's, it has an error, a
+// snapshot to fetch, or the end of the latest epoch that both logs can share. ReplicatedLog.validateOffsetAndEpoch.
+//
+// Rules:
+//
+//	BelowLog = BelowLog, in snapshot.go
+//	EpochEnd = (*Replica).EndOffsetForEpoch
+func (c *Ctx) validateFetch(r *Replica, m *Msg) Msg {
+	answer := respond(r, m, c.leaderError(r, m))
+	answer.Offset, answer.LastEpoch = m.Offset, m.LastEpoch
+	answer.HighWatermark = Unknown
+	if answer.Error != NoErrorCode {
+		return answer
+	}
+	if !c.Require(NotBelowLog, !c.Rules.BelowLog(r, m)) {
+		answer.Snapshot = r.Snapshots.Latest().name()
+		return answer
+	}
+	epoch, end := c.Rules.EpochEnd(r, m.LastEpoch)
+	matches := m.Offset == 0 || epoch == m.LastEpoch && m.Offset <= end
+	if m.Offset < r.LogStart || !matches {
+		answer.Diverging = true
+		answer.DivergingEpoch, answer.DivergingEnd = epoch, end
+	}
+	return answer
+}
+
+// leaderError returns the error for a request that only the leader of its epoch serves. The receiver does not adopt a
+// later epoch from it. KafkaRaftClient.validateLeaderOnlyRequest.
+func (c *Ctx) leaderError(r *Replica, m *Msg) Error {
+	switch {
+	case m.Epoch < r.Election.Epoch:
+		return FencedLeaderEpoch
+	case m.Epoch > r.Election.Epoch:
+		return UnknownLeaderEpoch
+	case !c.Require(ServesFetch, r.Role == Leader):
+		return NotLeaderOrFollower
+	}
+	return NoErrorCode
+}
+
+// isPrefix reports whether a response may have a.Records records. If the sender lacks some, it gets at least one, or
+// its fetch is parked.
+func isPrefix(r *Replica, m *Msg, a Args, valid bool) bool {
+	if !valid {
+		return a.Records == 0
+	}
+	lacking := int64(r.Log.End() - m.Offset)
+	if a.Records == 0 {
+		return lacking == 0 || lacking > 0 && a.Park
+	}
+	return 0 < a.Records && a.Records <= lacking
 }
 
 // countFetch counts a valid fetch towards check-quorum, and as an acknowledgement of all earlier records. Any other fetch counts
@@ -96,47 +137,6 @@ func (c *Ctx) countFetch(r *Replica, m *Msg, valid bool) {
 	if ofVoter {
 		c.AdvanceHighWatermark(r)
 	}
-}
-
-// fetchResponse returns the part of a response that all outcomes of a fetch share.
-func fetchResponse(r *Replica, m *Msg, e Error, highWatermark Offset) Msg {
-	answer := respond(r, m, e)
-	answer.Offset, answer.LastEpoch, answer.HighWatermark = m.Offset, m.LastEpoch, highWatermark
-	return answer
-}
-
-// answerWithRecords returns the n records that follow the follower's log.
-//
-// Rules:
-//
-//	Tells(r, _) = r.HighWatermark
-func (c *Ctx) answerWithRecords(r *Replica, m *Msg, n int64, out *Outbox) {
-	answer := fetchResponse(r, m, NoErrorCode, c.Rules.Tells(r, m))
-	answer.Records = r.Log.Slice(m.Offset, m.Offset+Offset(n))
-	out.send(answer)
-}
-
-// answerWithSnapshot sends a follower that needs deleted records to the latest snapshot.
-//
-// Rules:
-//
-//	Tells(r, _) = r.HighWatermark
-func (c *Ctx) answerWithSnapshot(r *Replica, m *Msg, out *Outbox) {
-	answer := fetchResponse(r, m, NoErrorCode, c.Rules.Tells(r, m))
-	answer.Snapshot = r.Snapshots.Latest().name()
-	out.send(answer)
-}
-
-// answerWithDivergence names the leader's latest epoch that the follower can share, and its end.
-//
-// Rules:
-//
-//	Tells(r, _) = r.HighWatermark
-func (c *Ctx) answerWithDivergence(r *Replica, m *Msg, endEpoch Epoch, end Offset, out *Outbox) {
-	answer := fetchResponse(r, m, NoErrorCode, c.Rules.Tells(r, m))
-	answer.Diverging, answer.DivergingEpoch, answer.DivergingEnd = true, endEpoch, end
-	c.sometimes(DivergenceFound)
-	out.send(answer)
 }
 
 // HandleFetchResponse makes a follower truncate its log at the divergence, start fetching the named snapshot, or

@@ -101,8 +101,7 @@ func hwSound(q Quorum, replicas []*Replica, old, now *Replica) bool {
 }
 
 // flushedByMajority reports whether a majority of the current voters have flushed every record below a leader's
-// high watermark, and the last of those records is of the leader's epoch. A voter that acknowledged the records and
-// then lost them counts if its floor covers them.
+// high watermark, and the last of those records is of the leader's epoch.
 func flushedByMajority(q Quorum, replicas []*Replica, leader *Replica) bool {
 	voters := q.Voters
 	if q.Dynamic {
@@ -117,8 +116,7 @@ func flushedByMajority(q Quorum, replicas []*Replica, leader *Replica) bool {
 	n := 0
 	for _, r := range replicas {
 		if q.counts(r, voters, &leader.Log, leader.Log.End()) {
-			votesAsIfFlushed := leader.End[r.ID.Index()] >= hw && r.Floor.Reaches(leader.PositionAt(hw))
-			if CommonPrefix(&r.Disk, &leader.Log) >= hw || votesAsIfFlushed {
+			if CommonPrefix(&r.Disk, &leader.Log) >= hw || r.floorStandsIn(leader, hw) {
 				n++
 			}
 		} else if r.NewDirectory && voters.Has(r.ID) && leader.End[r.ID.Index()] >= hw {
@@ -177,15 +175,6 @@ func quorumOverlap(before, voters Set) bool {
 // Overlap reports whether every majority of voter set a intersects every majority of b.
 func Overlap(a, b Set) bool {
 	return a.Len()/2+1+b.Len()/2+1 > (a | b).Len()
-}
-
-// Reads (ext_reads.go).
-
-// linearizableRead holds if a read sees every record that was exposed before it began. Of overlapping reads it checks
-// the last. That suffices in a model, which also has the behaviour in which no later read begins.
-func linearizableRead(old, now *Replica, g *Ghost) bool {
-	served := old.Reading && !now.Reading && now.Role == Leader && now.Election.Epoch == old.Election.Epoch
-	return !served || old.ReadOffset >= g.ReadFloor[now.ID.Index()]
 }
 
 // The form of a state, like TypeOK in TLA+. These are the three parts of RoleFieldsClear.

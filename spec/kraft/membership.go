@@ -82,7 +82,7 @@ func (c *Ctx) UpdateVoter(r *Replica, a Args, _ *Outbox) bool {
 func (c *Ctx) mayChange(r *Replica) bool {
 	return c.Require(IsLeader, r.Role == Leader) &&
 		c.Require(EpochCommitted, c.Rules.MayChange(r)) &&
-		c.Require(IsDynamic, !c.awaitsUpgrade(r)) &&
+		c.Require(IsDynamic, c.Dynamic && !c.awaitsUpgrade(r)) &&
 		c.Require(NoUncommittedChange, c.Rules.ChangeCommitted(r))
 }
 
@@ -131,8 +131,7 @@ func VotersFrom(r *Replica, after Happened) Set {
 // electable reports whether r may stand for election. Voters may, and so may a removed replica that does not know
 // that its removal is committed. That replica may hold the only copy of the record, and its longer log then keeps
 // the remaining voters from electing each other. Its own vote does not count. Kafka lets only voters stand, which
-// leaves such a quorum without a leader forever (docs/divergence.md). See Ongaro 2014, 4.2.2. A replica with a floor
-// never stands.
+// leaves such a quorum without a leader forever (docs/divergence.md). See Ongaro 2014, 4.2.2.
 func electable(c *Ctx, r *Replica) bool {
 	if !c.knowsOwnDirectory(r) || r.HasFloor() {
 		return false

@@ -64,18 +64,25 @@ type Msg struct {
 	// Epoch is the epoch that the sender states.
 	Epoch Epoch
 	// LastEpoch is the epoch of the record before Offset.
-	LastEpoch      Epoch
+	LastEpoch Epoch
+	// DivergingEpoch is the leader's latest epoch that is not after the LastEpoch of the request.
 	DivergingEpoch Epoch
 	// Read is the read round that a BeginQuorumEpoch request confirms.
-	Read     uint32
-	Kind     Kind
+	Read uint32
+	// Kind is the API.
+	Kind Kind
+	// Src is the sender, and Dst the receiver.
 	Src, Dst ID
 	// Leader is the leader that a response names.
-	Leader   ID
-	Error    Error
+	Leader ID
+	// Error is the error code of a response.
+	Error Error
+	// Response is set in a response, and not in a request.
 	Response bool
-	PreVote  bool
-	Granted  bool
+	// PreVote marks a Vote request that does not raise the epoch, and its response.
+	PreVote bool
+	// Granted is set in a Vote response that grants the vote or pre-vote.
+	Granted bool
 	// Diverging is set in a Fetch response if the follower must truncate its log.
 	Diverging bool
 	// Late is set if the message is a duplicate or its connection has been closed. It may still arrive, and no

@@ -2,9 +2,7 @@ package kraft
 
 import "github.com/quorate/quorate/checker/contract"
 
-// actionInfo declares an action. Only its name and function are required: by default every
-// model offers it to every replica, without parameters and at no cost, and counterexamples
-// show its name.
+// actionInfo declares an action.
 type actionInfo struct {
 	name    string
 	local   Action
@@ -12,38 +10,7 @@ type actionInfo struct {
 	Kind    Kind // kind of the message that the handler receives
 	Answer  bool // whether that message is a response
 	guards  []Guard
-
-	budget    contract.Budget
-	params    func(m *Model, r *Replica, yield func(Args))
-	condition func(m *Model) bool
-	sentence  string
-	ordered   bool
 }
-
-// costs makes each step of the action use up one unit of a budget, which actions may share.
-func (a actionInfo) costs(b contract.Budget) actionInfo { a.budget = b; return a }
-
-// with sets the function that lists the parameters with which the action is offered to r.
-func (a actionInfo) with(params func(m *Model, r *Replica, yield func(Args))) actionInfo {
-	a.params = params
-	return a
-}
-
-// onlyIf offers the action only in models that satisfy a condition.
-func (a actionInfo) onlyIf(condition func(m *Model) bool) actionInfo {
-	a.condition = condition
-	return a
-}
-
-// reads sets the words that follow the replica's name in a counterexample. A sentence that
-// depends on the state goes into text_narrate.go.
-func (a actionInfo) reads(sentence string) actionInfo { a.sentence = sentence; return a }
-
-// inOrder marks an action that System.free or System.Deliver offers itself. Checkpoints record steps by their
-// position, so that order is fixed; all other actions are offered after these.
-func (a actionInfo) inOrder() actionInfo { a.ordered = true; return a }
-
-func (a *actionInfo) offeredIn(m *Model) bool { return a.condition == nil || a.condition(m) }
 
 func local(name string, a Action, guards ...Guard) actionInfo {
 	return actionInfo{name: name, local: a, guards: guards}
@@ -87,7 +54,7 @@ func (a ActionID) AboutSnapshots() bool {
 }
 
 // Budget returns the budget that an action uses up, 0 if it is free. See also [Model.Counter].
-func (a ActionID) Budget() contract.Budget { return ActionTable[a].budget }
+func (a ActionID) Budget() contract.Budget { return offers[a].budget }
 
 // AboutMembership reports whether an action occurs only in models whose voter set may change.
 func (a ActionID) AboutMembership() bool {

@@ -63,7 +63,7 @@ func (c *Ctx) FinishSnapshot(r *Replica, _ Args, _ *Outbox) bool {
 	return true
 }
 
-// keepsWritten implements [Rules.KeepsWritten].
+// keepsWritten reports whether the finished snapshot is still the latest one, and committed.
 func keepsWritten(r *Replica) bool {
 	return r.SnapshotInProgress > r.Snapshots.Latest().End && r.SnapshotInProgress <= r.HighWatermark
 }
@@ -112,43 +112,43 @@ func (c *Ctx) HandleFetchSnapshotRequest(r *Replica, m *Msg, a Args, out *Outbox
 	if !c.Require(IsUp, r.Role != Down) {
 		return false
 	}
-	held, size := r.Snapshots.find(m.Snapshot), a.Size
-	e := NoErrorCode
-	switch {
-	case m.Epoch < r.Election.Epoch:
-		e = FencedLeaderEpoch
-	case m.Epoch > r.Election.Epoch:
-		e = UnknownLeaderEpoch
-	case !c.Require(ServesFetch, r.Role == Leader):
-		e = NotLeaderOrFollower
-	case !c.Require(SnapshotHeld, held.End > 0):
-		e = SnapshotNotFound
-	case !c.Require(PositionInSnapshot, m.Position >= 0 && m.Position < size):
-		e = PositionOutOfRange
+	held := r.Snapshots.find(m.Snapshot)
+	answer := respond(r, m, c.chunkError(r, m, held, a.Size))
+	answer.Snapshot, answer.Position = m.Snapshot, m.Position
+	var remaining int64
+	if answer.Error == NoErrorCode {
+		remaining = a.Size - m.Position
 	}
-	most := int64(0)
-	if e == NoErrorCode {
-		most = size - m.Position
-	}
-	if !c.Require(PartInRange, a.Bytes >= 0 && a.Bytes <= most) {
+	if !c.Require(PartInRange, a.Bytes >= 0 && a.Bytes <= remaining) {
 		return false
 	}
-	if e == NoErrorCode {
-		c.fetchedBy(r, m)
+	if answer.Error != NoErrorCode {
+		out.send(answer)
+		return true
 	}
-	answer := respond(r, m, e)
-	answer.Snapshot, answer.Position = m.Snapshot, m.Position
-	if e == NoErrorCode {
-		answer.Bytes, answer.Size = a.Bytes, size
-		answer.Snapshot = held
-		answer.Snapshot.Unflushed = false
-		if a.Bytes == most {
-			// Chunks have no contents of their own: the records travel with the last one.
-			answer.Records = r.Log.Slice(0, held.End)
-		}
+	c.fetchedBy(r, m)
+	answer.Snapshot = held
+	answer.Snapshot.Unflushed = false
+	answer.Bytes, answer.Size = a.Bytes, a.Size
+	if a.Bytes == remaining {
+		// Chunks have no contents of their own: the records travel with the last one.
+		answer.Records = r.Log.Slice(0, held.End)
 	}
 	out.send(answer)
 	return true
+}
+
+// chunkError returns the error for a request for a chunk of the snapshot held, which has size bytes.
+func (c *Ctx) chunkError(r *Replica, m *Msg, held Snapshot, size int64) Error {
+	switch e := c.leaderError(r, m); {
+	case e != NoErrorCode:
+		return e
+	case !c.Require(SnapshotHeld, held.End > 0):
+		return SnapshotNotFound
+	case !c.Require(PositionInSnapshot, m.Position >= 0 && m.Position < size):
+		return PositionOutOfRange
+	}
+	return NoErrorCode
 }
 
 // HandleFetchSnapshotResponse adds a chunk to those that the follower has. A chunk that does not fit, or a leader
@@ -195,11 +195,7 @@ func (c *Ctx) HandleFetchSnapshotResponse(r *Replica, m *Msg, _ Args, _ *Outbox)
 //
 //	Wants = wants, in snapshot.go
 //	MayAcknowledge(r) = r.Flushed()
-//	LogAfterInstall(r) {
-//		log := r.Fetching.Contents
-//		log.large = r.Log.large
-//		return log
-//	}
+//	LogAfterInstall(r) = r.Fetching.Contents
 //	FlushesInstall = true
 //	KeepsOldSnapshots = false
 func (c *Ctx) InstallSnapshot(r *Replica, _ Args, _ *Outbox) bool {
@@ -211,20 +207,20 @@ func (c *Ctx) InstallSnapshot(r *Replica, _ Args, _ *Outbox) bool {
 		return false
 	}
 	c.endVerification(r)
-	s := f.Snapshot
 	if f.Mixed {
-		s.Lacks = int16(s.End)
+		f.Snapshot.Lacks = int16(f.Snapshot.End)
 	}
-	log, disk := c.Rules.LogAfterInstall(r), r.Disk
+	f.Contents.large = r.Log.large
+	r.Log = c.Rules.LogAfterInstall(r)
 	if c.Rules.FlushesInstall(r) {
-		disk = log
+		r.Disk = r.Log
 	}
 	if !c.Rules.KeepsOldSnapshots(r) {
 		r.Snapshots.clear()
 	}
-	r.Snapshots.add(s)
-	r.Log, r.Disk = log, disk
-	r.LogStart, r.HighWatermark = s.End, s.End
+	r.Snapshots.add(f.Snapshot)
+	r.LogStart = f.Snapshot.End
+	r.HighWatermark = f.Snapshot.End
 	c.takeVoters(r, Installed)
 	r.Fetching = Fetching{}
 	c.dropFloor(r)

@@ -86,7 +86,7 @@ func (s *System) Unoffered(action contract.ActionID) string {
 		return "leaders in this model resign only on request"
 	case a == ActionUpgradeKRaftVersion && !m.BeginsStatic:
 		return "the model has no upgrade of kraft.version (begins-static)"
-	case !ActionTable[a].offeredIn(m):
+	case !offers[a].offeredIn(m):
 		return "the model does not satisfy the condition in the action's entry in ActionTable"
 	case a == ActionRestart && m.Crashes == 0 && m.Disks == 0 && m.Losses == 0:
 		return "nothing crashes in the model"

@@ -53,7 +53,7 @@ func (s *System) sentence(p *contract.Part[Msg], t *narration) string {
 	if describe := sentences[a]; describe != nil {
 		return describe(t)
 	}
-	switch own := ActionTable[a].sentence; {
+	switch own := offers[a].sentence; {
 	case own != "":
 		return own
 	case a.Handles() && t.m.Response:

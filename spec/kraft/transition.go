@@ -2,10 +2,11 @@ package kraft
 
 // leaveRole clears the fields that belong to the current role.
 func leaveRole(r *Replica) {
-	r.EpochStart, r.End, r.ReadOffset = 0, [MaxReplicas]Offset{}, 0
-	r.Granted, r.HasFetched = 0, false
-	r.LeaderChangeWritten, r.Reading, r.Confirmed, r.ReadRound = false, false, 0, 0
-	clear(r.LaterConfirmations[:])
+	r.EpochStart, r.End, r.LeaderChangeWritten = 0, [MaxReplicas]Offset{}, false
+	r.Granted = 0
+	r.HasFetched = false
+	r.Reading, r.ReadRound, r.ReadOffset = false, 0, 0
+	r.Confirmed, r.LaterConfirmations = 0, [MaxReplicas]uint8{}
 }
 
 // elect changes the replica's election state, durably before anything is sent (KIP-595;

@@ -92,14 +92,17 @@ func drawStart(random *rand.Rand, sys *composed.System) []composed.Process {
 }
 
 func rulesOf(v module.Variant) (*composed.Rules, error) {
-	if v != (module.Variant{Mutation: v.Mutation}) {
-		return nil, fmt.Errorf("%w: the walks of composed take only a mutation", module.ErrNoVariant)
+	if v != (module.Variant{Mutation: v.Mutation, DropGuard: v.DropGuard}) {
+		return nil, fmt.Errorf("%w: the walks of composed take only a mutation or a dropped guard", module.ErrNoVariant)
 	}
 	rules := composed.CleanRules()
 	if mu, ok := module.Named(composed.Mutations, func(mu *composed.Mutation) bool { return mu.ID == v.Mutation }); ok {
 		mu.Override(rules)
 	} else if v.Mutation != "" {
 		return nil, fmt.Errorf("composed has no mutation %q: quorate bugs -list -module composed lists them", v.Mutation)
+	}
+	if v.DropGuard != "" {
+		return rules, rules.Without(v.DropGuard)
 	}
 	return rules, nil
 }

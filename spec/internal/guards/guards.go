@@ -1,0 +1,54 @@
+// Package guards says why each guard of the specification is there. A [Row] names a counterexample that the guard
+// prevents, or gives a reason why there is none.
+//
+// docs/protocol.md shows the rows under their actions, and docs/without.md has the counterexamples. The tests of
+// package audit require a row for each guard, find each counterexample again, and try to refute each reason.
+package guards
+
+import "slices"
+
+// Row explains one guard.
+type Row struct {
+	// Guard is named as Action.Guard.
+	Guard string
+	// Text describes what happens if the guard is treated as true. It is a clause without a final period.
+	Text string
+	// Model and Property are set if that violates an outcome, which is a property whose violation a user would notice.
+	// Settings may follow the model's name, as in "single records=2".
+	Model, Property string
+	// Progress is set if no safety property needs the guard, but a cluster may never settle without it.
+	Progress bool
+}
+
+// HasStory reports whether the row names a counterexample. Otherwise its text is a reason.
+func (r Row) HasStory() bool { return r.Model != "" }
+
+// breaks returns the row of a guard that prevents a counterexample.
+func breaks(guard, property, model, text string) Row {
+	return Row{Guard: guard, Text: text, Model: model, Property: property}
+}
+
+// stalls returns the row of a guard that only progress needs.
+func stalls(guard, reason string) Row { return Row{Guard: guard, Text: reason, Progress: true} }
+
+// spares returns the row of a guard that no outcome needs.
+func spares(guard, reason string) Row { return Row{Guard: guard, Text: reason} }
+
+// Table has the rows of each module, by the module's name. Those of the five subjects have a row for every guard.
+var Table = map[string][]Row{
+	"election": replica, "bootstrap": controller, "clusterid": node, "composed": process, "kafkasql": registry,
+}
+
+// Named returns the row of a guard of a module.
+func Named(module, guard string) (Row, bool) {
+	rows := Table[module]
+	if i := slices.IndexFunc(rows, func(r Row) bool { return r.Guard == guard }); i >= 0 {
+		return rows[i], true
+	}
+	return Row{}, false
+}
+
+// Heading returns the heading of a guard's counterexample in docs/without.md.
+func Heading(module, guard string) string {
+	return guard + map[string]string{"bootstrap": " (controller)", "clusterid": " (node)", "composed": " (process)"}[module]
+}

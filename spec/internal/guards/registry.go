@@ -1,0 +1,32 @@
+package guards
+
+// registry has the guards of package kafkasql whose removal changes a small model, but violates nothing in it.
+var registry = []Row{
+	spares("Append.NotWaiting", "this is a second client's write; the first client gets its response when it retries"),
+	spares("Append.NotUnsure",
+		"this is a second client's write, while the first one's record may or may not be in the journal"),
+	spares("FetchImage.IsChosen", "a second fetch returns the store's current content, which is validated again"),
+	spares("Apply.NotCapturing",
+		"the copy reflects the state at its start; a copy that reflects its end is the mutation dump-beside-applying"),
+	spares("Apply.RecordIsThere",
+		"the model keeps the content of trimmed records, so an instance that applies them is up to date"),
+	spares("BeginCapture.IsReady", "a replaying instance also has a prefix of the journal, so its image is valid"),
+	spares("BeginCapture.NoAttempt", "the previous attempt is lost, as in a crash"),
+	spares("BeginCapture.HasApplied", "an empty image is valid: an instance that restores it replays the whole journal"),
+	spares("SendRequest.HasApplied", "an instance that has applied nothing asks for the lock, and its empty image is valid"),
+	spares("VerifyUpload.IsUploaded", "an incomplete upload fails the integrity check"),
+	spares("AbandonAttempt.IsUploaded", "an attempt is abandoned before its upload, as after a failure (kafkasql-t-fails)"),
+	spares("AbandonAttempt.NotIntact", "an intact upload is abandoned, and no record ever names it"),
+	spares("SendRequest.IsReady", "a replaying instance asks for the lock, and can also make a valid image"),
+	spares("SendRequest.LockFree", "an extra request only costs time, which the mutation quiet-restarts covers"),
+	spares("SendRequest.NobodyFirst", "a request behind another one only waits for its turn"),
+	spares("SendRequest.NoAttempt", "a request during its own attempt only queues the next one"),
+	spares("ConfirmRequest.IsRequested", "a confirmation without a request acts as a request"),
+	spares("ConfirmRequest.IsFirst",
+		"only an instance that has read the whole topic takes the lock, and the others then read its lock record"),
+	spares("LeaseExpires.IsReady", "a restoring instance can also evaluate the lock records that it has read"),
+	spares("LeaseExpires.NotOwn", "an instance that treats its own request as expired sends a new request"),
+	spares("LeaseExpires.HasReadAll",
+		"with bounded clocks, IsSilent covers this guard; without them, this is the harmless mutation lag-with-leases"),
+	spares("Crash.IsUp", "crashing a stopped instance changes nothing"),
+}
