@@ -153,6 +153,11 @@ type Step[S any] struct {
 	MoreViolated, MoreReached contract.MoreProps
 }
 
+// Narrator is implemented by a Spec that can describe a step of a process in one plain line.
+type Narrator[S any] interface {
+	Narrate(old, now *S, process int, step contract.Instance) string
+}
+
 // Judge is a Spec with state predicates for liveness, bit i for Liveness.Atoms[i].
 type Judge[S any] interface {
 	Spec[S]

@@ -5,7 +5,10 @@ import (
 
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/checker/internal/explore"
+	"github.com/quorate/quorate/checker/internal/store"
 	"github.com/quorate/quorate/checker/liveness"
+	"github.com/quorate/quorate/checker/report"
 )
 
 // Subject is a model that can be explored, independent of its state type.
@@ -115,6 +118,15 @@ func (l stepped[S]) CheckMore(s *S) (violated, reached contract.MoreProps) {
 func (l stepped[S]) ChecksMore() bool {
 	_, ok := l.Spec.(contract.MoreChecker[S])
 	return ok
+}
+
+// Narrate returns the sentence of a step, or "" if the specification is no [Narrator]. An initial state has none.
+func (l stepped[S]) Narrate(before, after explore.State, step *report.TraceStep, _ []explore.Traffic) string {
+	narrator, ok := l.Spec.(Narrator[S])
+	if !ok || step.Process < 0 {
+		return ""
+	}
+	return narrator.Narrate(store.As[S](before), store.As[S](after), step.Process, step.Instance)
 }
 
 // liveAdapter adapts a Spec with liveness predicates to the checker.

@@ -2,7 +2,6 @@ package audit
 
 import (
 	"reflect"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -41,40 +40,15 @@ func TestCounterexamplesDivergeAtTheMutation(t *testing.T) {
 	}
 }
 
-var elsewhere = regexp.MustCompile(`^caught by (\w+) in the model ([\w-]+),`)
-
-// Every listed reason refers to an existing guard or effect, and a deletion that is listed as caught in a larger
-// model is caught there.
-func TestReasonsAreTrue(t *testing.T) {
-	fields := reflect.TypeFor[kraft.Replica]()
-	checked := 0
-	for key, reason := range redundant {
-		action, part, ok := strings.Cut(key, ".")
-		require.True(t, ok, key)
-		a, known := kraft.ActionNamed(action)
-		assert.True(t, known || action == "*", key)
-		guard := kraft.NoGuard
-		for g := kraft.NoGuard + 1; g < kraft.NumGuards; g++ {
-			if g.String() == part {
-				guard = g
-			}
-		}
-		_, field := fields.FieldByName(part)
-		assert.True(t, guard != kraft.NoGuard || field || part == "send" || part == "*", key)
-		m := elsewhere.FindStringSubmatch(reason)
-		if m == nil {
-			assert.NotContains(t, reason, "caught by", key)
-			continue
-		}
-		checked++
-		model, ok := models.ModelNamed(m[2])
-		require.True(t, ok, key)
-		res, err := checker.Run(checker.Interned(kraft.NewSystem(model, kraft.Variant{DropAction: a, DropGuard: guard})),
-			checker.Options{Properties: []string{m[1]}})
-		require.NoError(t, err)
-		assert.NotEmpty(t, res.Violations, "%s is not caught by %s in %s", key, m[1], m[2])
+// Every reason of an effect refers to an existing action and field.
+func TestReasonsNameEffects(t *testing.T) {
+	for key := range redundantEffects {
+		action, part, _ := strings.Cut(key, ".")
+		_, isAction := kraft.ActionNamed(action)
+		assert.True(t, isAction || action == "*", key)
+		_, isField := reflect.TypeFor[kraft.Replica]().FieldByName(part)
+		assert.True(t, isField || part == "send" || part == "*", key)
 	}
-	assert.NotZero(t, checked)
 }
 
 // TestSizes compares the numbers of models, properties and mutations of each concern with the pinned numbers.

@@ -15,7 +15,7 @@ import (
 )
 
 var (
-	asked      = regexp.MustCompile(`Require\((\w+), (\w+),`)
+	asked      = regexp.MustCompile(`[rR]equire\((?:action)?(\w+), (\w+),`)
 	askFollows = regexp.MustCompile(`m\.follows\((\w+), `)
 )
 
@@ -35,7 +35,7 @@ func TestConcernGuardsAreListed(t *testing.T) {
 			}
 			found := map[string]bool{}
 			for _, m := range asked.FindAllStringSubmatch(texts.String(), -1) {
-				found[m[1]+"."+m[2]] = true
+				found[m[1]+"."+strings.ToUpper(m[2][:1])+m[2][1:]] = true
 			}
 			for _, m := range askFollows.FindAllStringSubmatch(texts.String(), -1) {
 				for _, g := range []string{"IsUp", "LeaderLeads", "NotStale"} {
@@ -43,7 +43,7 @@ func TestConcernGuardsAreListed(t *testing.T) {
 				}
 			}
 			for _, g := range c.Guards {
-				// The steps of format require their guards under the name of the next step.
+				// Some functions serve several actions, and require their guards under the name of a variable.
 				_, guard, _ := strings.Cut(g, ".")
 				assert.True(t, found[g] || found["a."+guard], "%s is listed, but no action requires it", g)
 			}

@@ -39,15 +39,16 @@ func (d Deletion) Name() string {
 // Deletions removes, in turn, each guard that ever failed and each effect that ever occurred in the given models,
 // and explores them until one detects it. Pass small models, smallest first. done is called with each result.
 func Deletions(models []*kraft.Model, workers int, done func(Deletion)) ([]Deletion, error) {
-	return deletionsExcept(nil, models, workers, done)
+	return deletionsOf(func(Deletion) bool { return true }, nil, models, workers, done)
 }
 
-// deletionsExcept is like Deletions, but reports the named ones as undetected without a search.
-func deletionsExcept(skipped []string, models []*kraft.Model, workers int, done func(Deletion)) ([]Deletion, error) {
+// deletionsOf is like Deletions, but tries only the selected ones, and reports the skipped ones as undetected without a search.
+func deletionsOf(selects func(Deletion) bool, skipped []string, models []*kraft.Model, workers int, done func(Deletion)) ([]Deletion, error) {
 	used, clean, err := exercised(models, workers)
 	if err != nil {
 		return nil, err
 	}
+	maps.DeleteFunc(used, func(d Deletion, _ []*kraft.Model) bool { return !selects(d) })
 	list := slices.SortedFunc(maps.Keys(used), func(a, b Deletion) int {
 		if (a.Field == "") != (b.Field == "") {
 			return cmp.Compare(a.Field, b.Field) // guards first

@@ -9,30 +9,35 @@ import (
 	"github.com/quorate/quorate/spec/kraft/models"
 )
 
-// deletionModels lists the models that are explored for each removed guard and effect, smallest first. `quorate
-// check` uses only the fastest models, and `-deep` adds more.
+// deletionModels lists the models that are explored for each removed effect, smallest first. `quorate check`
+// uses only the fastest models, and `-deep` adds more.
 var (
 	deletionModels     = []string{"single", "truncation", "commit", "observer", "vote-restart", "prevote-exchanges", "flush", "snapshot", "snapshot-diverged", "snapshot-transfer"}
 	deepDeletionModels = append(deletionModels, "reads", "upgrade", "check-quorum", "leader-restart", "late-leader", "figure8", "divergence")
 )
 
-// The pinned numbers of deletions that a property detects. Without them, a weakened property would go unnoticed
+// The pinned numbers of removed effects that a property detects. Without them, a weakened property would go unnoticed
 // wherever a listed reason covers the deletion.
 const (
 	deletionsCaught     = 133
 	deepDeletionsCaught = 169
 )
 
-// guardsCaught pins, for each module, the number of guard removals that a property detects.
-var guardsCaught = map[string]int{"bootstrap": 17, "clusterid": 13, "kafkasql": 29}
+// guardsCaught pins the number of guard removals that a property detects, for the modules whose guards need no row of
+// their own if one does.
+var guardsCaught = map[string]int{"kafkasql": 29}
 
 // deletions removes each guard and effect in turn and reports the results.
 func deletions(g *gate.Gate) error {
+	if err := stories(g); err != nil {
+		return err
+	}
 	for _, m := range Modules {
-		models := DeletionModels[m.Name]
-		if models == nil {
+		pinned, ok := guardsCaught[m.Name]
+		if !ok {
 			continue
 		}
+		models := DeletionModels[m.Name]
 		all, err := GuardDeletions(m, models, g.Options.Workers)
 		if err != nil {
 			return err
@@ -41,10 +46,15 @@ func deletions(g *gate.Gate) error {
 		for _, d := range all {
 			t.add(d.Guard, d.Property, d.Reason)
 		}
-		t.report(g, guardsCaught[m.Name], fmt.Sprintf("Guards of %s removed one at a time, in %s: %d of %d make a difference; ",
+		t.report(g, pinned, fmt.Sprintf("Guards of %s removed one at a time, in %s: %d of %d make a difference; ",
 			m.Name, strings.Join(models, ", "), len(all), len(m.Guards)), "")
 	}
-	names, pinned, skipped := deletionModels, deletionsCaught, undetected
+	return effects(g)
+}
+
+// effects removes each effect of KRaft's actions in turn and reports the results.
+func effects(g *gate.Gate) error {
+	names, pinned, skipped := deletionModels, deletionsCaught, undetectedEffects
 	if g.Deep {
 		names, pinned, skipped = deepDeletionModels, deepDeletionsCaught, nil
 	}
@@ -52,11 +62,12 @@ func deletions(g *gate.Gate) error {
 	for _, n := range names {
 		m, ok := models.ModelNamed(n)
 		if !ok {
-			return fmt.Errorf("unknown model %q in the list of models for guard removal", n)
+			return fmt.Errorf("unknown model %q in the list of models for the removal of effects", n)
 		}
 		list = append(list, m)
 	}
-	all, err := deletionsExcept(skipped, list, g.Options.Workers, nil)
+	isEffect := func(d Deletion) bool { return d.Field != "" }
+	all, err := deletionsOf(isEffect, skipped, list, g.Options.Workers, nil)
 	if err != nil {
 		return err
 	}
@@ -64,7 +75,7 @@ func deletions(g *gate.Gate) error {
 	for _, d := range all {
 		t.add(d.Name(), d.Property, d.Reason)
 	}
-	t.report(g, pinned, fmt.Sprintf("Guards and effects removed one at a time, in %s: %d; ", strings.Join(names, ", "), len(all)),
+	t.report(g, pinned, fmt.Sprintf("Effects removed one at a time, in %s: %d; ", strings.Join(names, ", "), len(all)),
 		fmt.Sprintf(" (score %d%%)", 100*t.caught/max(1, len(all))))
 	return nil
 }
@@ -99,8 +110,8 @@ func (t *deletionTally) report(g *gate.Gate, pinned int, before, after string) {
 		fmt.Fprintf(g.Out, "  * pinned: %d caught\n", pinned)
 	}
 	if len(t.open) > 0 {
-		g.Outdated("add a property that needs each of these guards and effects, or list a reason in spec/audit (redundant.go for KRaft, " +
-			"guards.go for the others): " + strings.Join(t.open, ", "))
+		g.Outdated("add a property that needs each of these, or list a reason (for an effect in spec/audit/effects.go, for a guard in " +
+			guardTable + "): " + strings.Join(t.open, ", "))
 		fmt.Fprintf(g.Out, "  unexplained: %s\n", strings.Join(t.open, ", "))
 	}
 }

@@ -32,15 +32,19 @@ var (
 // maxGrowth limits a search to this multiple of its model's states. Without a guard, a model may have no end.
 const maxGrowth = 2
 
+// maxSettlingStates is the size up to which a model also checks Settles, if it has that property. Each state then costs
+// milliseconds, and the long walks check it too.
+const maxSettlingStates = 10_000
+
 // A guard that has only a reason can be dropped, and no outcome is violated.
 func TestNoReasonIsRefuted(t *testing.T) {
 	testlevel.RequireUnlessSet(t, testlevel.Merge, "refute-states")
 	for _, m := range explainedModules() {
 		t.Run(m.Name, func(t *testing.T) {
 			r := &refutation{T: t, module: m}
-			for _, guard := range m.Guards {
-				if row, _ := guards.Named(m.Name, guard); !row.HasStory() && !isOfMutant(m, guard) {
-					r.standing = append(r.standing, guard)
+			for _, row := range guards.Table[m.Name] {
+				if !row.HasStory() {
+					r.standing = append(r.standing, row.Guard)
 				}
 			}
 			reasons := len(r.standing)
@@ -54,9 +58,6 @@ func TestNoReasonIsRefuted(t *testing.T) {
 		})
 	}
 }
-
-// explainedModules returns the modules of the five subjects, all of whose guards have rows.
-func explainedModules() []*module.Module { return Specifications[:4] }
 
 // smallModels returns the default models below a size in which all properties hold, smallest first.
 func smallModels(m *module.Module, states uint64) []*module.Model {
@@ -78,10 +79,9 @@ type refutation struct {
 	states        uint64
 }
 
-func (r *refutation) refute(guard, property, where string) {
-	row, _ := guards.Named(r.module.Name, guard)
-	r.Errorf("without %s, %s is violated in %s, but its row says: %s", guard, property, where, row.Text)
-	r.standing = slices.DeleteFunc(r.standing, func(g string) bool { return g == guard })
+func (r *refutation) refute(row guards.Row, finding string) {
+	r.Errorf("without %s, %s, but its row says: %s", row.Guard, finding, row.Text)
+	r.standing = slices.DeleteFunc(r.standing, func(guard string) bool { return guard == row.Guard })
 }
 
 // claims returns the outcomes that a guard's reason says are kept without it.
@@ -104,7 +104,8 @@ func (r *refutation) walk() {
 		require.NoError(r, err, guard)
 		if len(result.Violations) > 0 {
 			v := result.Violations[0]
-			r.refute(guard, v.Property, fmt.Sprintf("walk %d of %s", v.Behaviour, result.Spec))
+			row, _ := guards.Named(r.module.Name, guard)
+			r.refute(row, fmt.Sprintf("%s is violated in walk %d of %s", v.Property, v.Behaviour, result.Spec))
 		}
 	}
 }
@@ -112,13 +113,18 @@ func (r *refutation) walk() {
 // search explores a model without each guard that can make a difference in it.
 func (r *refutation) search(model *module.Model) {
 	began := time.Now()
-	relevant := r.relevantIn(model)
+	relevant, clean := r.relevantIn(model)
+	size, explored := cmp.Or(model.Orbits, model.Distinct), model
+	if r.module == replication() && model.Distinct > maxSettlingStates {
+		var err error
+		explored, err = model.Set(module.Settings("settles=false"))
+		require.NoError(r, err)
+	}
 	results, err := gate.AtOnce(runtime.GOMAXPROCS(0), len(relevant), func(i int) (*checker.Result, error) {
-		run, err := model.New(module.Variant{DropGuard: relevant[i]})
+		run, err := explored.New(module.Variant{DropGuard: relevant[i]})
 		if err != nil {
 			return nil, err
 		}
-		size := cmp.Or(model.Orbits, model.Distinct)
 		result, err := run.Run(checker.Options{
 			Workers: 1, SkipValidation: true, Symmetry: model.Orbits > 0, Properties: r.claims(relevant[i], run.Info().Properties),
 			ExpectedStates: size, MaxDistinct: maxGrowth * size,
@@ -132,21 +138,25 @@ func (r *refutation) search(model *module.Model) {
 	for i, result := range results {
 		r.searches++
 		r.states += result.Distinct
-		if len(result.Violations) > 0 {
-			r.refute(relevant[i], result.Violations[0].Property, model.Name)
-		} else if result.Status == checker.Limit {
+		row, _ := guards.Named(r.module.Name, relevant[i])
+		switch {
+		case len(result.Violations) > 0:
+			r.refute(row, result.Violations[0].Property+" is violated in "+model.Name)
+		case row.ChangesNoStep() && (r.module == replication() || result.Generated != clean.Generated):
+			r.refute(row, "a step changes in "+model.Name)
+		case result.Status == checker.Limit:
 			r.cut++
 		}
 	}
 	r.Logf("%s: %d guards, %.1f s", model.Name, len(relevant), time.Since(began).Seconds())
 }
 
-// relevantIn returns the standing guards that refuse a step of a model. Without any other, it has the same steps.
-func (r *refutation) relevantIn(model *module.Model) (relevant []string) {
+// relevantIn explores a model, and returns the standing guards that may change a step of it. For KRaft, they do.
+func (r *refutation) relevantIn(model *module.Model) (relevant []string, result *checker.Result) {
 	if r.module != replication() {
-		_, refusing, err := model.RefusingGuards(checker.Options{SkipValidation: true})
+		result, refusing, err := model.RefusingGuards(checker.Options{SkipValidation: true})
 		require.NoError(r, err, model.Name)
-		return slices.DeleteFunc(refusing, func(guard string) bool { return !slices.Contains(r.standing, guard) })
+		return slices.DeleteFunc(refusing, func(guard string) bool { return !slices.Contains(r.standing, guard) }), result
 	}
 	m, found := models.ModelNamed(model.Name)
 	require.True(r, found, model.Name)
@@ -160,5 +170,5 @@ func (r *refutation) relevantIn(model *module.Model) (relevant []string) {
 			relevant = append(relevant, guard)
 		}
 	}
-	return relevant
+	return relevant, clean[m].Result
 }

@@ -113,7 +113,6 @@ func clusterName(k int) string { return string(rune('A' + k)) }
 
 func formatStep(_ int, i contract.Instance) string {
 	a, arg := Action(i.Action), int(i.Args)
-	dir := []string{"metadata directory", "data directory"}
 	switch a {
 	case Start:
 		t := ""
@@ -124,7 +123,7 @@ func formatStep(_ int, i contract.Instance) string {
 		}
 		return fmt.Sprintf("Start(endpoints of %s)", t)
 	case WriteMeta, FlushMeta, FailMeta, SecondProcess, LoseDirectory:
-		return fmt.Sprintf("%s(%s)", a, dir[arg])
+		return fmt.Sprintf("%s(%s)", a, directoryNames[arg])
 	case Fetch:
 		return fmt.Sprintf("Fetch(from %s)", clusterName(arg))
 	case Adopt:

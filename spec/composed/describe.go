@@ -132,15 +132,11 @@ func (s *System) DescribeGhost(g *kraft.Ghost) []contract.Field {
 // Env implements contract.System.
 func (s *System) Env(processes []*Process, network []*Msg, g *kraft.Ghost) map[string]any {
 	processes = processes[:s.model.Size()]
-	var replicas []*kraft.Replica
-	for _, p := range processes {
-		replicas = append(replicas, &p.Replica)
-	}
 	var messages []*kraft.Msg
 	for _, m := range network {
 		messages = append(messages, &m.Msg)
 	}
-	env := s.replicas.Env(replicas, messages, g)
+	env := s.replicas.Env(replicasOf(processes), messages, g)
 	var list []View
 	for _, p := range processes {
 		image := p.contents(p.known())

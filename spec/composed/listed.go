@@ -71,6 +71,7 @@ var listing = module.Listing[Model, Rules]{
 		module.Switch("earlier", func(m *Model) *bool { return &m.Earlier }),
 		module.Switch("r2", func(m *Model) *bool { return &m.R2 }),
 		module.Switch("any-in-flight", func(m *Model) *bool { return &m.AnyInFlight }),
+		module.Switch("downgrades", func(m *Model) *bool { return &m.Downgrades }),
 		module.Switch("sets", func(m *Model) *bool { return &m.Sets }),
 		module.Switch("merge-flush", func(m *Model) *bool { return &m.MergeFlush }),
 		ofReplicas("stand"), ofReplicas("immediate"), ofReplicas("silent"),

@@ -31,7 +31,8 @@ func (s *System) Local(p *Process, b contract.Budget, out *stepList) {
 	if !s.ready(p) && b != kraft.BudgetCrashes {
 		return
 	}
-	if b == 0 && s.model.ClusterID {
+	// One upgrade never follows another. This bounds the variants that drop a guard of that action.
+	if b == 0 && s.model.ClusterID && recordIn(p.Log.LastRun()).Kind != upgradeRecord {
 		s.try(p, UpgradeFeatures, 0, s.upgradeFeatures, out)
 	}
 	if b == kraft.BudgetRecords && s.model.Downgrades { // a downgrade counts as a client's record

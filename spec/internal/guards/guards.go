@@ -5,7 +5,10 @@
 // package audit require a row for each guard, find each counterexample again, and try to refute each reason.
 package guards
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // Row explains one guard.
 type Row struct {
@@ -22,6 +25,9 @@ type Row struct {
 
 // HasStory reports whether the row names a counterexample. Otherwise its text is a reason.
 func (r Row) HasStory() bool { return r.Model != "" }
+
+// ChangesNoStep reports whether the reason claims that the same steps are enabled without the guard, with the same effects.
+func (r Row) ChangesNoStep() bool { return strings.HasPrefix(r.Text, "no step changes") }
 
 // breaks returns the row of a guard that prevents a counterexample.
 func breaks(guard, property, model, text string) Row {

@@ -1,0 +1,97 @@
+package audit
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"text/template"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/checker"
+	"github.com/quorate/quorate/checker/gate"
+	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/checker/report"
+	"github.com/quorate/quorate/internal/shared/testlevel"
+	"github.com/quorate/quorate/spec/internal/guards"
+)
+
+var updateStories = flag.Bool("update-stories", false, "rewrite docs/without.md")
+
+// Each guard of the five subjects has one row, whose text is its own and whose property is an outcome.
+func TestEachGuardHasItsOwnRow(t *testing.T) {
+	for _, m := range explainedModules() {
+		assert.Empty(t, unexplainedGuards(m), "add these guards of %s to %s", m.Name, guardTable)
+	}
+	for name, rows := range guards.Table {
+		i := slices.IndexFunc(Specifications, func(m *module.Module) bool { return m.Name == name })
+		require.GreaterOrEqual(t, i, 0, "there is no module %s", name)
+		m := Specifications[i]
+		seen := map[string]bool{}
+		for _, row := range rows {
+			assert.Contains(t, m.Guards, row.Guard)
+			assert.False(t, seen[row.Guard], "%s has two rows", row.Guard)
+			assert.False(t, row.Text == "" || seen[row.Text], "%s needs a text of its own", row.Guard)
+			seen[row.Guard], seen[row.Text] = true, true
+			if row.HasStory() {
+				assert.Contains(t, gate.Outcomes(m, &checker.Info{Properties: m.Properties}), row.Property, row.Guard)
+			}
+		}
+	}
+}
+
+// docs/without.md has the counterexample that the checker finds for each row.
+func TestStories(t *testing.T) {
+	testlevel.RequireUnlessSet(t, testlevel.Merge, "update-stories")
+	const file = "../../docs/without.md"
+	page := template.New("without.md.tmpl").Funcs(template.FuncMap{
+		"stories": func(i int) string { return storiesOf(t, explainedModules()[i]) },
+		"rows":    rowsOfActions,
+	})
+	var want strings.Builder
+	require.NoError(t, template.Must(page.ParseFiles("testdata/without.md.tmpl")).Execute(&want, nil))
+	if *updateStories && !t.Failed() {
+		require.NoError(t, os.WriteFile(file, []byte(want.String()), 0o644))
+	}
+	have, err := os.ReadFile(file)
+	require.NoError(t, err)
+	assert.Equal(t, want.String(), string(have), "run: go test ./spec/audit -run TestStories -update-stories")
+}
+
+func storiesOf(t *testing.T, m *module.Module) string {
+	var sections []string
+	for _, row := range storyRows(m) {
+		v, err := findStory(m, row)
+		if !assert.NoError(t, err) || !assert.NotNil(t, v, "no counterexample: quorate check %s", storyFlags(row)) {
+			continue
+		}
+		var b strings.Builder
+		fmt.Fprintf(&b, "#### %s\n\nWithout this guard, %s.\n\n```text\n", guards.Heading(m.Name, row.Guard), row.Text)
+		for i, step := range v.Trace {
+			assert.True(t, i == 0 || step.Sentence != "", "%s: the step %s has no sentence", row.Guard, step.Step)
+			if step.Sentence != "" {
+				fmt.Fprintf(&b, "%2d  %s\n", i, strings.Join(report.Fold(step.Sentence, 120), "\n    "))
+			}
+		}
+		ending := append(slices.Clone(v.Because), fmt.Sprintf("This violates `%s`: %s.", v.Property, v.Doc))
+		fmt.Fprintf(&b, "```\n\n%s\n\n`quorate check %s`", strings.Join(ending, " "), storyFlags(row))
+		sections = append(sections, b.String())
+	}
+	return strings.Join(sections, "\n\n")
+}
+
+// rowsOfActions prints the rows of some actions of a module that have only a reason, as the rows of a table.
+func rowsOfActions(module, actions string) string {
+	var lines []string
+	for _, row := range guards.Table[module] {
+		action, _, _ := strings.Cut(row.Guard, ".")
+		if !row.HasStory() && slices.Contains(strings.Fields(actions), action) {
+			lines = append(lines, fmt.Sprintf("| `%s` | %s |", guards.Heading(module, row.Guard), row.Text))
+		}
+	}
+	return strings.Join(lines, "\n")
+}
