@@ -77,7 +77,11 @@ func storiesOf(t *testing.T, m *module.Module) string {
 				fmt.Fprintf(&b, "%2d  %s\n", i, strings.Join(report.Fold(step.Sentence, 120), "\n    "))
 			}
 		}
-		ending := append(slices.Clone(v.Because), fmt.Sprintf("This violates `%s`: %s.", v.Property, v.Doc))
+		var ending []string
+		for _, fact := range v.Because {
+			ending = append(ending, strings.ToUpper(fact[:1])+fact[1:]+".")
+		}
+		ending = append(ending, fmt.Sprintf("This violates `%s`: %s.", v.Property, v.Doc))
 		fmt.Fprintf(&b, "```\n\n%s\n\n`quorate check %s`", strings.Join(ending, " "), storyFlags(row))
 		sections = append(sections, b.String())
 	}

@@ -33,6 +33,9 @@ func (s *System) Narrate(old, now []*Process, parts []contract.Part[Msg]) string
 		first := &parts[0]
 		return s.info.ProcessName(first.Process) + " " + s.sentence(first.Instance, old[first.Process], now[first.Process])
 	}
+	if len(parts) == 0 { // the second cluster has the name of a replica
+		return s.replicas.Narrate(nil, replicasOf(now[:s.model.Size()]), nil)
+	}
 	text := s.replicas.Narrate(replicasOf(old), replicasOf(now), replicaParts(parts))
 	if len(parts) > 1 && parts[1].Message.Elsewhere {
 		text += "; A's address has led to " + otherName

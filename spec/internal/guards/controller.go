@@ -2,7 +2,7 @@ package guards
 
 // controller has the guards of a controller, followed by those of its abstract log.
 var controller = []Row{
-	breaks("Start.IsDown", "TransactionClosed", "bootstrap-format",
+	breaks("Start.IsDown", "TransactionClosed", "bootstrap-reformat",
 		"a running controller forgets the batches that it has written, and begins a transaction inside its own"),
 	spares("Start.NotFormatting",
 		"a controller starts just before format flushes its last rename. A crash then leaves it unformatted, with its "+
@@ -16,11 +16,11 @@ var controller = []Row{
 	spares("Replay.HasMore",
 		"`Loaded` may fall back to a lower high watermark. Committed records are then replayed twice, in the same order"),
 	spares("Claim.IsUp", "no step changes: a stopped controller does not lead, so `IsLeader` refuses"),
-	breaks("Claim.IsLeader", "NoUncommittedReplay", "bootstrap-format",
+	breaks("Claim.IsLeader", "NoUncommittedReplay", "bootstrap-reformat",
 		"a controller that does not lead writes a bootstrap, and serves it uncommitted"),
-	breaks("Claim.IsStandby", "TransactionClosed", "bootstrap-format",
-		"a leader activates again in the middle of its own bootstrap"),
-	breaks("Claim.EpochCommitted", "OneBootstrap", "bootstrap-format",
+	breaks("Claim.IsStandby", "TransactionClosed", "bootstrap-reformat",
+		"a leader activates again on the committed part of its own bootstrap, and aborts a transaction that has ended"),
+	breaks("Claim.EpochCommitted", "OneBootstrap", "bootstrap-reformat-atomic",
 		"a leader decides before it has replayed its log, and writes a second bootstrap"),
 	breaks("Activate.IsClaimed", "SourceOrder", "bootstrap-format",
 		"a controller activates before it has started, and writes a bootstrap that none of its files has"),
@@ -41,7 +41,7 @@ var controller = []Row{
 		"a stopped controller deletes a zero checkpoint that `Start` would ignore, since it has a snapshot"),
 	spares("DeleteZero.HasFile", "a missing zero checkpoint is deleted again, so a crash no longer brings it back"),
 	breaks("DeleteZero.FileReplaced", "ZeroDeletedSafe", "bootstrap-reformat",
-		"the only copy of the bootstrap records is deleted before they are committed"),
+		"the zero checkpoint is deleted before a bootstrap is committed, although a leader may need its records"),
 	spares("DeleteLegacy.IsUp",
 		"a stopped controller deletes a file that it no longer needs, since its snapshot has a `metadata.version`"),
 	spares("DeleteLegacy.HasFile", "a missing `bootstrap.checkpoint` is deleted again, so a crash no longer brings it back"),
@@ -79,7 +79,7 @@ var controller = []Row{
 	spares("Elect.NotLeading",
 		"a leader is elected again, and continues its activation in the new epoch. No other leader has written in between"),
 	breaks("Elect.LogUpToDate", "CommittedStable", "bootstrap-failover-atomic",
-		"a controller without the committed bootstrap is elected, and commits another log"),
+		"a controller with an old log is elected, and replaces committed records"),
 	breaks("AppendLeaderChange.IsLeader", "CommittedStable", "bootstrap-failover-atomic",
 		"a follower writes a record of the leader's epoch, and so wins an election with an old log"),
 	spares("AppendLeaderChange.LeaderChangeMissing", "a leader repeats its first record, which changes no metadata"),
@@ -112,5 +112,5 @@ var controller = []Row{
 	breaks("Commit.EpochCommitted", "CommittedStable", "bootstrap-failover-atomic epochs=4 crashes=2 records=0 lazy-standbys=1",
 		"a leader commits a record of an earlier epoch, which a later leader replaces: figure 8 of the Raft paper"),
 	breaks("Commit.HasMajority", "CommittedStable", "bootstrap-mixed",
-		"a leader commits alone, and its successor commits another log"),
+		"a deposed leader commits alone, and contradicts its successor"),
 }

@@ -54,7 +54,7 @@ var replica = []Row{
 	breaks("HandleVoteResponse.WasGranted", "LeaderCompleteness", "truncation",
 		"a refusal counts as a vote, so a candidate with an old log wins"),
 	breaks("BecomeLeader.IsCandidate", "ElectionSafety", "prevote-exchanges",
-		"a majority of pre-votes makes a second leader of an epoch"),
+		"pre-votes count as votes, so two replicas lead one epoch"),
 	breaks("BecomeLeader.HasMajority", "ElectionSafety", "election",
 		"two candidates lead one epoch, each with only its own vote"),
 	stalls("SendBeginQuorumEpoch.IsLeader",
