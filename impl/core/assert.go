@@ -5,6 +5,7 @@ import "strconv"
 // remembered is the number of recent inputs that a failed assertion prints.
 const remembered = 32
 
+// memory is one remembered input, with its time and its message.
 type memory struct {
 	now     Ticks
 	input   Input
@@ -32,6 +33,25 @@ func (r *Replica) assert(cond bool, what string) {
 	}
 }
 
+// assertInvariants checks the invariants that the comment of Replica lists.
+func (r *Replica) assertInvariants() {
+	l := &r.log
+	r.assert(r.durable == r.election() && r.durableFloor == r.floor, "the election state is not stored")
+	r.assert(l.lastEpoch() <= r.epoch, "the log has records of a later epoch")
+	r.assert(l.start <= l.flushed && l.flushed <= l.end, "the flushed offset is outside the log")
+	r.assert(r.hw <= r.highestHW && r.highestHW <= l.end, "the log lacks committed records")
+	if r.role == Leader {
+		r.assert(r.leader == r.cfg.ID, "a Leader names another leader")
+		r.assert(len(r.lead.voters) == len(r.voters), "a Leader tracks other voters than those in force")
+		return
+	}
+	r.assert(r.role != Follower || r.leader != NoReplica && r.leader != r.cfg.ID, "a Follower names no other leader")
+	fetches := len(r.parked) + len(r.observers.parked) + len(r.pipelines)
+	clients := r.clients.pending() + len(r.reads.waiting) + len(r.reads.serving)
+	r.assert(fetches+clients == 0 && !r.change.active, "requests wait for a replica that is not the leader")
+}
+
+// describe returns the replica's state and its last inputs.
 func (r *Replica) describe() string {
 	b := append([]byte(nil), "replica "...)
 	num := func(label string, n int64) {
@@ -49,7 +69,7 @@ func (r *Replica) describe() string {
 	num(" flushed ", int64(r.log.flushed))
 	num(" last epoch ", int64(r.log.lastEpoch()))
 	num(" high watermark ", int64(r.hw))
-	num(" highest known ", int64(r.hwFloor))
+	num(" highest known ", int64(r.highestHW))
 	for _, s := range r.log.snapshots {
 		num(" snapshot ", int64(s.ID.End))
 		num("-", int64(s.ID.Epoch))

@@ -2,6 +2,9 @@ package core
 
 import "github.com/quorate/quorate/traces/event"
 
+// Recording may begin and end while a replica runs. A trace that does not begin with Restart begins with an event that has
+// the replica's whole state, from which the validator builds the specification's.
+
 // Attachable reports whether recording can begin now. An event cannot describe a truncation that is not
 // durable, or a complete snapshot that is not installed. Both states are brief.
 func (r *Replica) Attachable() bool { return !r.log.truncating && !r.receiving.verifying }
@@ -38,6 +41,7 @@ func (r *Replica) attachment() *event.Attach {
 	return a
 }
 
+// leading returns a leader's part of the attachment.
 func (r *Replica) leading() *event.Leading {
 	l := &event.Leading{EpochStart: int64(r.lead.epochStart), LeaderChange: r.lead.changeWritten}
 	for i, v := range r.lead.voters {

@@ -2,6 +2,9 @@ package core
 
 import "slices"
 
+// A leader keeps the progress of every replica that fetches, for DescribeQuorum, and to decide whether an observer has caught
+// up enough to become a voter. The commit rule does not read it, except for the first end of such a new voter (reorder).
+
 // Progress is a leader's view of a replica. A time is Never if the event has not happened.
 type Progress struct {
 	Key ReplicaKey
@@ -22,12 +25,12 @@ const (
 	maxObservers = 2000
 )
 
-// follow records a valid fetch of a voter or an observer. Adding a voter depends on whether it has
-// caught up. (LeaderState.ReplicaState.updateFollowerState)
-func (l *leaderState) follow(r *Replica, key ReplicaKey, offset Offset) {
-	if key.ID < 0 {
+// noteProgress records a valid fetch of a voter or an observer. (LeaderState.ReplicaState.updateFollowerState)
+func (r *Replica) noteProgress(key ReplicaKey, offset Offset) {
+	if key.ID < 0 { // a client, not a replica
 		return
 	}
+	l := &r.lead
 	i := voterIndex(r.voters, key)
 	if i >= 0 {
 		l.voters[i].directory = key.Directory
@@ -48,9 +51,11 @@ func (l *leaderState) follow(r *Replica, key ReplicaKey, offset Offset) {
 	case offset >= r.log.end:
 		p.LastCaughtUp = r.now
 	case p.leaderEnd > 0 && offset >= p.leaderEnd:
+		// Under load, no fetch is at the log end. But this one has all that the log had at the previous fetch.
 		p.LastCaughtUp = p.LastFetch
 	}
-	p.End, p.LastFetch, p.leaderEnd = offset, r.now, r.log.end
+	p.End, p.LastFetch = offset, r.now
+	p.leaderEnd = r.log.end
 }
 
 func (l *leaderState) progressOf(key ReplicaKey) *Progress {

@@ -60,18 +60,18 @@ func TestDescribe(t *testing.T) {
 	_, observers = describe()
 	require.Equal(t, []Progress{{Key: ReplicaKey{ID: 9}, End: 4, LastFetch: g.now, LastCaughtUp: g.now}}, observers)
 	for i := range ReplicaID(2 * maxObservers) {
-		g.r.lead.follow(g.r, ReplicaKey{ID: 10 + i}, 4)
+		g.r.noteProgress(ReplicaKey{ID: 10 + i}, 4)
 	}
 	_, observers = describe()
 	require.LessOrEqual(t, len(observers), maxObservers+3)
 	_, observers, _ = g.r.Describe(g.now + observerSession)
 	require.Empty(t, observers)
 	g.r.now += observerSession
-	g.r.lead.follow(g.r, ReplicaKey{ID: 7}, 4)
+	g.r.noteProgress(ReplicaKey{ID: 7}, 4)
 	require.LessOrEqual(t, len(g.r.lead.progress), 3, "and their room is free again")
 
 	g.r.now += observerSession - 1
-	g.r.lead.follow(g.r, ReplicaKey{ID: 8}, 4)
+	g.r.noteProgress(ReplicaKey{ID: 8}, 4)
 	require.NotNil(t, g.r.lead.progressOf(ReplicaKey{ID: 7}), "not before its time")
 
 	// A new leadership starts with no progress.

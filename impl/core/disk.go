@@ -2,8 +2,12 @@ package core
 
 import (
 	"errors"
+	"slices"
 	"strconv"
 )
+
+// New refuses a [DiskState] that breaks what the core relies on: the epochs cover the log in ascending order, each snapshot
+// and voter set lies within the log, and the election state exists if any record does.
 
 // check rejects an inconsistent disk state, which indicates a driver bug or mismatched files.
 func (d *DiskState) check(c *Config) error {
@@ -31,7 +35,12 @@ func (d *DiskState) check(c *Config) error {
 		if e.Epoch <= 0 || e.Start < 0 || e.Start >= d.LogEnd {
 			return errors.New("core: an epoch of the log has no records")
 		}
-		if i == 0 && e.Start != d.LogStart || i > 0 && (e.Epoch <= d.Epochs[i-1].Epoch || e.Start <= d.Epochs[i-1].Start) {
+		isInOrder := e.Start == d.LogStart
+		if i > 0 {
+			previous := d.Epochs[i-1]
+			isInOrder = e.Epoch > previous.Epoch && e.Start > previous.Start
+		}
+		if !isInOrder {
 			return errors.New("core: the epochs of the log are not in ascending order")
 		}
 	}
@@ -57,8 +66,29 @@ func (d *DiskState) checkSnapshots() error {
 			return errors.New(name + " does not match the log")
 		}
 	}
-	if len(d.Snapshots) > 0 && len(d.Epochs) > 0 && d.LogStart > 0 && d.Snapshots[0].ID.Epoch > d.Epochs[0].Epoch {
+	if len(d.Epochs) > 0 && log.startEpoch() > d.Epochs[0].Epoch {
 		return errors.New("core: the log's first epoch is lower than its snapshot's epoch")
+	}
+	return nil
+}
+
+// checkVoters refuses an impossible history of voter sets.
+func (d *DiskState) checkVoters() error {
+	for i, s := range d.VoterSets {
+		name := "core: the voter set at offset " + strconv.FormatInt(int64(s.Offset), 10)
+		followsLoggedSet := i > 0 && d.VoterSets[i-1].Offset >= 0
+		isRecovered := slices.Contains(d.Recovered, s.Offset)
+		switch {
+		case s.Offset < ZeroCheckpoint || s.Offset >= max(d.LogEnd, 0):
+			return errors.New(name + " is outside the log")
+		case i > 0 && s.Offset <= d.VoterSets[i-1].Offset:
+			return errors.New(name + " is out of order")
+		case followsLoggedSet && !isRecovered && !overlap(d.VoterSets[i-1].Voters, s.Voters):
+			return errors.New(name + " differs from the previous set by more than one voter")
+		}
+		if reason := checkVoters(s.Voters); reason != "" {
+			return errors.New(name + ": " + reason)
+		}
 	}
 	return nil
 }

@@ -1,5 +1,14 @@
 package core
 
+// Votes and pre-votes (KIP-595, KIP-996). A pre-vote asks whether a vote would be granted, and changes nobody's epoch, so a
+// voter that cannot win disturbs no leader. roles.go has the transitions, and quorum.go the rule for each role.
+//
+// Invariants:
+//
+//   - A replica votes for at most one candidate in an epoch, and stores the vote before it responds. Any two majorities
+//     share a voter, so an epoch has at most one leader.
+//   - It votes only for a log that is at least as up to date as its own. So every leader has all committed records.
+
 // sendVoteRequests sends Vote requests to the voters that have not responded. It waits until the log is durable.
 // Otherwise a candidate could crash, lose the records that it advertised, restart as a candidate in the same epoch,
 // and receive the same vote again.
@@ -45,11 +54,14 @@ func (r *Replica) handleVoteRequest(in *Input) {
 	}
 }
 
+// checkVoteRequest returns the error of a Vote request, or None.
 func (r *Replica) checkVoteRequest(m *Message) ErrorCode {
+	// A candidate's epoch is new, so it has no records of it. A pre-vote is in the sender's current epoch.
+	isLogAhead := m.LastEpoch > m.Epoch || m.LastEpoch == m.Epoch && !m.PreVote
 	switch {
 	case m.PreVote && !r.cfg.PreVote:
 		return UnsupportedVersion
-	case m.Offset < 0, m.LastEpoch < 0, m.PreVote && m.LastEpoch > m.Epoch, !m.PreVote && m.LastEpoch >= m.Epoch:
+	case m.Offset < 0, m.LastEpoch < 0, isLogAhead:
 		return InvalidRequest
 	}
 	return r.fencedVoterRequest(m)
@@ -74,11 +86,11 @@ func (r *Replica) vote(m *Message) bool {
 }
 
 // handleVoteResponse records one voter's answer. expireRole then checks whether it decides the election.
-func (r *Replica) handleVoteResponse(in *Input, p *peer, changed bool) {
+func (r *Replica) handleVoteResponse(in *Input, p *peer, roleChanged bool) {
 	m := in.Message
 	nominee := r.role == Candidate && !p.preVote || r.role == Prospective && p.preVote
-	if !nominee {
-		if changed {
+	if !nominee { // the response has named the leader of this epoch, and so ended the round
+		if roleChanged {
 			r.done(actHandleVoteResponse, in)
 		}
 		return
@@ -91,6 +103,6 @@ func (r *Replica) handleVoteResponse(in *Input, p *peer, changed bool) {
 	}
 	r.done(actHandleVoteResponse, in)
 	if !m.Granted {
-		r.rejected(p)
+		r.handleRejection(p)
 	}
 }

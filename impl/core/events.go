@@ -2,6 +2,10 @@ package core
 
 import "github.com/quorate/quorate/traces/event"
 
+// Every action ends in finish, which fixes the order of its last effects: store the election state, emit the event, send the
+// message. The event states what the action received, changed and sent, so that the validator can repeat it on the
+// specification (traces/doc.go). Recording never changes what the replica does.
+
 // Names of actions, as in the specification and in traces.
 const (
 	actRestart                        = "Restart"
@@ -43,15 +47,15 @@ const (
 
 // recording collects the changes of the current action, for its event.
 type recording struct {
-	persisted bool
-	changed   bool
-	truncated Offset
-	base      Offset
-	runs      []event.Run
-	flushed   Offset
-	snapshot  SnapshotID // the snapshot that the action stored
-	reset     bool       // the log was reset to the snapshot's end
-	voters    bool       // the voter set changed
+	persisted bool        // the election state was stored
+	changed   bool        // the log changed, as the next three fields describe
+	truncated Offset      // the offset of a truncation, or -1
+	base      Offset      // the offset of the first appended record
+	runs      []event.Run // the appended records
+	flushed   Offset      // the new flushed offset, or -1
+	snapshot  SnapshotID  // the snapshot that the action stored
+	reset     bool        // the log was reset to the snapshot's end
+	voters    bool        // the voter set changed
 }
 
 var noArgs event.Args
@@ -103,6 +107,7 @@ func (out *Effects) next() *eventStorage {
 	return out.events[out.used]
 }
 
+// trace emits the event of an action, and resets the recording for the next.
 func (r *Replica) trace(action string, args event.Args, in *Input, send *Op) {
 	m := r.out.event()
 	e := &m.event
@@ -266,6 +271,7 @@ func messageEvent(m *Message, correlation int32) event.Message {
 		e.Offset, e.LastEpoch = int64(m.Offset), int32(m.LastEpoch)
 	case m.Kind == Fetch:
 		e.Offset, e.HighWatermark = int64(m.Offset), int64(m.HighWatermark)
+		// Only a pipelined response that continues the log has a position in the specification.
 		if m.Window > 0 && m.continuesLog() {
 			e.LastEpoch = int32(m.LastEpoch)
 		} else if m.Window > 0 {

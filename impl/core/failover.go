@@ -1,7 +1,8 @@
 package core
 
 // These rules shorten the time without a leader. A voter "stands" when it begins a pre-vote. The times are those of the
-// default election timeout, and scale with it.
+// default election timeout, and scale with it. Rules 1 to 8 and the turns are in this file, 11 to 16 in failover_rivals.go,
+// 9, 17 and 18 in failover_retries.go, and 19 to 21 in firstfetch.go.
 //
 // A follower loses its leader before the fetch timeout, and then grants pre-votes:
 //
@@ -16,7 +17,7 @@ package core
 //
 //  7. A voter asks the leader again before it uses its pre-votes (awaitsLeaderUntil).
 //  8. That request skips the first backoff of its connection (skipFirstWait in package peers).
-//  9. The leader's rejection ends the pre-vote (rejected).
+//  9. The leader's rejection ends the pre-vote (handleRejection).
 //
 // Only one voter should become a candidate, since two would split the vote:
 //
@@ -32,7 +33,7 @@ package core
 //  16. A voter without a leader that rejects a shorter log stands in its turn (standInstead).
 //  17. A voter that is rejected stands again early: at most twice against a lost leader, and twice more once it has been a
 //     candidate (retryEarly). Unless a rival has asked, it does not repeat a pre-vote that it can still win, or one against a
-//     leader that has only timed out (rejected).
+//     leader that has only timed out (handleRejection).
 //  18. Storing a vote extends the election timer by three times the duration of that store (voteStored).
 //
 // A leader that no majority can connect to makes way:
@@ -77,101 +78,50 @@ type sign uint8
 
 const (
 	noSign sign = iota
+	// refusedConnection means that the leader's address has refused a connection.
 	refusedConnection
 	// deniedLeading means that the leader has answered a fetch with NotLeaderOrFollower.
 	deniedLeading
+	// endedEpoch means that the leader has sent an EndQuorumEpoch.
 	endedEpoch
 )
 
-// yields counts how often in a row this replica has given way to a peer.
-type yields struct {
-	count int
-	last  Ticks
-}
+// rejectsPreVotes reports whether a follower still defends its leader. Only then does a sign count: so it counts once until
+// the leader serves a fetch again, and only with Pre-Vote, which keeps a single follower from deposing a leader.
+func (r *Replica) rejectsPreVotes() bool { return r.cfg.PreVote && r.mayStand() && r.follow.fetched }
 
-// maxYields limits the delay by a rival that keeps asking, but cannot win. One is too few among distant voters.
-const maxYields = 2
-
-// maxRetries limits the early retries against a lost leader, and then those until the next leader. Without a limit, a voter
-// that is cut off from the leader would never stop asking, and a candidate might never wait long enough for a slow voter.
-const maxRetries = 2
-
-// patience is the time that a rival gets to become a candidate. It is short, since the rival's disk may hang.
-func (r *Replica) patience() Ticks { return r.cfg.ElectionTimeout / 10 }
-
-// rank returns the replica's place among the voters other than its leader, from 1.
-func (r *Replica) rank() Ticks {
-	rank := Ticks(1)
-	for _, v := range r.voters[:max(0, r.self)] {
-		if v.ID != r.leader {
-			rank++
-		}
-	}
-	return rank
-}
-
-// turn returns a delay that lets a nearby voter hear of those with a lower rank before it stands. It grows on a slow disk,
-// where a needless election costs more than the wait for a leader that has only refused connections for a moment.
-// One slow flush does not count, since an idle quorum may not flush again before its next failover.
-func (r *Replica) turn() Ticks {
-	return r.turnWithStep(min(flushesPerVote*r.flushTime.sustained(), r.patience()))
-}
-
-// turnWithStep returns the replica's turn if turns are a step apart, or 10 ms if that is more.
-func (r *Replica) turnWithStep(step Ticks) Ticks {
-	return r.rank()*max(step, r.cfg.ElectionTimeout/100, 1) + r.handicap()
-}
-
-// flushesPerVote is a generous estimate of the time to store a vote, in flushes of the log.
-const flushesPerVote = 4
-
-func (r *Replica) timeToStoreVote() Ticks { return flushesPerVote * r.flushTime.latest }
-
-// leaderRefuses handles a refused connection to the leader. That counts only once until the leader serves a fetch again, and
-// only with Pre-Vote, which keeps a single follower from deposing a leader.
+// leaderRefuses handles a refused connection to the leader (rules 2 and 5).
 func (r *Replica) leaderRefuses(roundTrip Ticks) {
-	if r.rejectsPreVotes() || r.suspicion.sign == deniedLeading {
+	awaitsResignation := r.suspicion.sign == deniedLeading
+	if r.rejectsPreVotes() || awaitsResignation {
 		r.loseLeader(refusedConnection, r.turn())
 		r.suspicion.roundTrip = roundTrip
 	}
 }
 
-// awaitsLeaderUntil returns the time before which a Prospective must not use its pre-votes. After a single refused connection, it
-// waits for the outcome of its request to the leader, which may have been unavailable for only a moment.
-func (r *Replica) awaitsLeaderUntil() Ticks {
-	isUnsure := r.suspicion.sign == refusedConnection && !r.suspicion.failedAgain
-	if r.role != Prospective || r.leader == NoReplica || !isUnsure {
-		return 0
-	}
-	if p := r.peer(r.leader); p.busy {
-		return p.sent + r.patience()
-	}
-	return 0
-}
-
-// leaderDenies handles a fetch that a resigned leader has rejected. Its EndQuorumEpoch may still name a successor, or never
-// arrive. The follower waits for that, but stands before the former leader would.
+// leaderDenies handles a fetch that a resigned leader has rejected (rule 4). Its EndQuorumEpoch may still name a successor,
+// or never arrive. The follower waits for that, but stands before the former leader would.
 func (r *Replica) leaderDenies(action string, in *Input) {
 	if r.rejectsPreVotes() {
 		r.done(action, in) // the response has an effect, so it must not count as lost
-		r.loseLeader(deniedLeading, r.cfg.ElectionTimeout/4+r.turn())
+		waitForResignation := r.cfg.ElectionTimeout / 4
+		r.loseLeader(deniedLeading, waitForResignation+r.turn())
 	}
 }
 
-// leaderResigns handles an EndQuorumEpoch. Kafka's long delays remain without Pre-Vote, and if the leader has chosen one successor.
+// leaderResigns handles an EndQuorumEpoch. Kafka's long delays remain without Pre-Vote, and if the leader has chosen one
+// successor.
 func (r *Replica) leaderResigns(preferred []ReplicaKey) {
 	delay := endQuorumDelay(preferred, r.key(), r.cfg.ElectionBackoffMax)
 	isTransfer := len(preferred) == 1
 	switch {
-	case r.cfg.PreVote && !isTransfer:
+	case r.cfg.PreVote && !isTransfer: // rule 3
 		delay = min(delay+r.handicap(), r.turn())
-	case r.suspicion.sign == deniedLeading:
-		r.follow.deadline = r.now + r.cfg.FetchTimeout // the chosen voter gets its full time
+	case r.suspicion.sign == deniedLeading: // rule 6: the chosen voter gets its full time
+		r.restartFetchTimer()
 	}
 	r.loseLeader(endedEpoch, delay)
 }
-
-func (r *Replica) rejectsPreVotes() bool { return r.cfg.PreVote && r.mayStand() && r.follow.fetched }
 
 // loseLeader makes a follower grant pre-votes, and stand after a delay at the latest. It keeps fetching until then.
 func (r *Replica) loseLeader(why sign, delay Ticks) {
@@ -195,133 +145,47 @@ func (r *Replica) standAt(at Ticks) {
 	}
 }
 
-// answeredPreVote decides who goes on, after this replica has answered another voter's pre-vote.
-func (r *Replica) answeredPreVote(m *Message, granted bool) {
-	rival := voterIndex(r.voters, m.From)
-	if rival < 0 || !r.mayStand() {
-		return
+// awaitsLeaderUntil returns the time before which a Prospective must not use its pre-votes, or 0 (rule 7). After a single
+// refused connection, it waits for the outcome of its request to the leader, which may have been away for only a moment.
+func (r *Replica) awaitsLeaderUntil() Ticks {
+	isUnsure := r.suspicion.sign == refusedConnection && !r.suspicion.failedAgain
+	if r.role != Prospective || r.leader == NoReplica || !isUnsure {
+		return 0
 	}
-	r.nominee.hasRival = true
-	if granted {
-		r.giveWay(rival, m)
-	} else {
-		r.standInstead(rival)
+	if p := r.peer(r.leader); p.busy {
+		return p.sent + r.patience()
 	}
+	return 0
 }
 
-// standInstead makes a voter without a leader stand in its turn, after it has rejected a rival's shorter log. It may be
-// the only one that can win, and the rival, which has lost the leader too, will now grant its pre-vote.
-func (r *Replica) standInstead(rival int) {
-	mayStillVote := r.role == Unattached && r.voted.ID == NoReplica
-	switch {
-	case r.role == Follower && r.suspicion.active:
-		r.standAt(min(r.follow.deadline, r.now+r.turn()))
-	case mayStillVote:
-		r.standAt(min(r.electionDeadline, r.now+r.turn()))
-	case r.wasRejectedBy(rival): // it has waited for the leader already, so a slow disk is no reason to wait longer
-		r.standAt(min(r.electionDeadline, r.now+r.turnWithStep(0)))
-	}
+// patience is the time that a rival gets to become a candidate: 100 ms. It is short, since the rival's disk may hang.
+func (r *Replica) patience() Ticks { return r.cfg.ElectionTimeout / 10 }
+
+// turn returns a delay that lets a nearby voter hear of those with a lower rank before it stands (rules 10 and 23). It grows
+// on a slow disk, where a needless election costs more than the wait for a leader that has only refused connections for a
+// moment. One slow flush does not count, since an idle quorum may not flush again before its next failover.
+func (r *Replica) turn() Ticks {
+	return r.turnWithStep(min(flushesPerVote*r.flushTime.sustained(), r.patience()))
 }
 
-func (r *Replica) wasRejectedBy(voter int) bool {
-	return r.role == Prospective && r.nominee.votes[voter] == rejected
+// turnWithStep returns the replica's turn if turns are a step apart, or 10 ms if that is more.
+func (r *Replica) turnWithStep(step Ticks) Ticks {
+	shortestStep := max(r.cfg.ElectionTimeout/100, 1)
+	return r.rank()*max(step, shortestStep) + r.handicap()
 }
 
-// giveWay postpones this replica's own pre-vote for a rival whose pre-vote it has granted, unless the rival will give way.
-func (r *Replica) giveWay(rival int, m *Message) {
-	until := r.now + r.patience() + r.turn()
-	var isInTheWay bool
-	switch r.role {
-	case Prospective:
-		hasLongerLog := m.Offset != r.log.end || m.LastEpoch != r.log.lastEpoch()
-		// A rival that has rejected this replica is not asked again, so it has no occasion to give way.
-		isInTheWay = hasLongerLog || m.From.ID < r.cfg.ID || r.wasRejectedBy(rival)
-	case Follower:
-		isInTheWay = r.follow.deadline < until && !r.turnLeavesTimeForRival()
-	}
-	y := &r.peers[rival].yields
-	if r.now >= y.last+r.cfg.ElectionTimeout {
-		y.count = 0
-	}
-	if isInTheWay && y.count < maxYields {
-		y.count++
-		y.last = r.now
-		r.standAt(until)
-	}
-}
-
-// turnLeavesTimeForRival reports whether a rival that wins its pre-vote now will ask for votes before this follower's turn.
-// The follower then keeps its turn, so a rival that cannot win neither delays it nor lets later voters pass it.
-func (r *Replica) turnLeavesTimeForRival() bool {
-	knowsDistance := r.suspicion.sign == refusedConnection
-	canWinWithoutRival := len(r.voters)-2 >= majority(len(r.voters)) // and without the leader
-	return knowsDistance && canWinWithoutRival && r.now+2*r.suspicion.roundTrip+r.timeToStoreVote() < r.follow.deadline
-}
-
-// rejected handles a voter's "no" to this replica's vote or pre-vote.
-func (r *Replica) rejected(by *peer) {
-	leaderIsBack := by.id == r.leader && r.suspicion.sign == refusedConnection
-	leaderIsOnlySilent := r.leader != NoReplica && r.suspicion.sign == noSign
-	// If a rival has asked already, its request may have overtaken this answer, and it would not ask again.
-	mayWait := r.role == Prospective && !r.nominee.hasRival
-	roundTrip := r.now - by.sent
-	switch {
-	case r.role == Prospective && leaderIsBack:
-		r.abandonPreVote() // the leader may need this voter's fetches to commit
-	case mayWait && leaderIsOnlySilent:
-		// The voter either stands after its own timeout, or still reaches the leader. A leader without a majority then
-		// resigns, and prefers that voter, which is more likely to be reachable than this replica.
-	case mayWait && r.mayStillWin():
-		// The missing answers may come from voters that are farther away than this one, and a new round would discard them.
-	case r.nominee.retriesEarly: // several rejections in one round count once
-	case r.role == Prospective:
-		// The voter may not have noticed the loss of the leader yet.
-		r.retryEarly(roundTrip + r.turn())
-	default:
-		// The vote may be split, so each candidate waits for a different number of round trips. That replaces
-		// its turn: a longer wait would favour a voter that no candidate can reach.
-		r.retryEarly(2*r.rank()*roundTrip + r.handicap())
-	}
-}
-
-// mayStillWin reports whether the voters that have not rejected this round are a majority without the leader.
-func (r *Replica) mayStillWin() bool {
-	possible := 0
-	for i, vote := range r.nominee.votes {
-		if vote != rejected && r.voters[i].ID != r.leader {
-			possible++
+// rank returns the replica's place among the voters other than its leader, from 1.
+func (r *Replica) rank() Ticks {
+	rank := Ticks(1)
+	for _, v := range r.voters[:max(0, r.self)] {
+		if v.ID != r.leader {
+			rank++
 		}
 	}
-	return possible >= majority(len(r.voters))
+	return rank
 }
 
-// missedCandidate handles a pre-vote that is rejected with a later epoch. The candidate of that epoch has not asked this
-// replica, and so may reach no majority.
-func (r *Replica) missedCandidate(roundTrip Ticks) {
-	r.retryEarly(storesPerElection*(roundTrip+r.timeToStoreVote()) + r.turn())
-}
+// flushesPerVote is a generous estimate of the time to store a vote, in flushes of the log.
+const flushesPerVote = 4
 
-// retryEarly shortens the election timer after a rejection. rest is the time in which the current round may still
-// produce a winner, including the wait for voters of a lower rank.
-func (r *Replica) retryEarly(rest Ticks) {
-	if !r.cfg.PreVote || !r.mayStand() || r.earlyRetries == maxRetries {
-		return
-	}
-	r.earlyRetries++
-	r.nominee.retriesEarly = true
-	r.electionDeadline = min(r.electionDeadline, r.now+rest+r.patience())
-}
-
-// storesPerElection counts the election states that are stored in a row: the candidate's, a voter's and the winner's.
-const storesPerElection = 3
-
-// voteStored gives an election the time to finish on disks as slow as this replica's, and drops the replica's own pre-vote.
-// Only a vote extends the timer. If each new epoch did, a candidate that cannot win could delay this replica for ever.
-func (r *Replica) voteStored() {
-	awaitsWinner := r.voted.ID != NoReplica && r.leader == NoReplica
-	if !awaitsWinner || r.electionDeadline == Never {
-		return
-	}
-	store := min(r.now-r.persistedAt, r.cfg.ElectionTimeout) // a disk that has hung once must not delay it for long
-	r.standAt(r.electionDeadline + storesPerElection*store)
-}
+func (r *Replica) timeToStoreVote() Ticks { return flushesPerVote * r.flushTime.latest }

@@ -1,92 +1,72 @@
 package core
 
-import "slices"
+// The follower's side of a fetch: the actions SendFetch and HandleFetchResponse of the specification (KIP-595).
+//
+// A follower repeats one cycle: fetch at the log end, append or truncate as the response says, flush, and fetch again. For
+// example, its log has epoch 4 up to offset 22, and its leader's has epoch 4 up to 20 and then epoch 5 up to 23:
+//
+//	fetch at 22, last epoch 4   "epoch 4 ends at 20"                 truncate to 20, and flush
+//	fetch at 20, last epoch 4   records 20 to 22, high watermark 21  append, and flush
+//	fetch at 23, last epoch 5   this acknowledges them, and waits for more
+//
+// Invariants:
+//
+//   - A fetch is sent only while the whole log is durable, because it acknowledges that log (KAFKA-10533).
+//   - Records are appended only at the log end, from the leader of the current epoch, and after that epoch is stored.
+//   - The high watermark is taken only from a response that accepts the follower's log, and only up to the log end. So it
+//     covers no record that differs from the leader's (KAFKA-14704).
+//   - No truncation drops a record that is known to be committed. handleResponse ignores such a response (loss.go).
 
-// sendFetches sends a fetch if none is in flight. Without pipelining, two fetches would append the same offsets
-// twice. A fetch acknowledges all records below its offset, so it waits until they are durable (KAFKA-10533).
+// sendFetches sends the next Fetch or FetchSnapshot request, if one may be sent.
 func (r *Replica) sendFetches() {
 	if r.fillWindow() {
 		return
 	}
+	// Without a window, two fetches in flight would bring the same records twice.
 	if !r.log.settled() || r.receiving.verifying || r.anyBusy() {
 		return
 	}
-	switch p := r.fetchTarget(); {
-	case p == nil:
-	case r.receiving.id != NoSnapshot && r.role == Follower && p.id == r.leader:
+	p := r.fetchTarget()
+	if p == nil {
+		return
+	}
+	if r.receiving.id != NoSnapshot && r.follows(p) {
 		r.sendFetchSnapshot(p)
-	default:
+	} else {
 		r.sendFetch(p)
 	}
 }
 
-// fetchTarget returns the peer to fetch from. A follower uses its leader. A replica without one uses a
-// bootstrap server, and so does an observer whose leader is unreachable or silent, since observers get
-// no BeginQuorumEpoch. A voter that may be an observer by now does so once.
-func (r *Replica) fetchTarget() *peer {
-	if r.follow.mayBeRemoved {
-		r.follow.mayBeRemoved = false
-	} else if r.role == Follower {
-		leader := r.peer(r.leader)
-		if r.self >= 0 || !leader.failed && r.now < r.follow.deadline {
-			if r.ready(leader) {
-				return leader
-			}
-			return nil
-		}
-	}
-	n := 0
-	for i := range r.peers {
-		if r.mayAsk(&r.peers[i]) {
-			n++
-		}
-	}
-	if n == 0 {
-		return nil
-	}
-	pick := r.random(uint64(n))
-	for i := range r.peers {
-		if p := &r.peers[i]; r.mayAsk(p) {
-			if pick == 0 {
-				return p
-			}
-			pick--
-		}
-	}
-	return nil
-}
+// follows reports whether this replica is a Follower of the peer.
+func (r *Replica) follows(p *peer) bool { return r.role == Follower && p.id == r.leader }
 
-// mayAsk reports whether a peer may be contacted to find the leader. Bootstrap servers qualify. Voters qualify if
-// no bootstrap servers are configured or if the voter set is dynamic. So does a leader outside that set.
-func (r *Replica) mayAsk(p *peer) bool {
-	known := p.voter >= 0 && (len(r.cfg.Bootstrap) == 0 || r.voterSet.Dynamic())
-	leads := p.voter < 0 && p.id == r.leader || p.id == r.earlierLeader
-	return (known || leads || slices.Contains(r.cfg.Bootstrap, p.id)) && r.ready(p)
-}
-
+// sendFetch asks a peer for the records after the log end. (KafkaRaftClient.buildFetchRequest)
 func (r *Replica) sendFetch(p *peer) {
+	r.assert(r.log.settled(), "fetched while the log was not durable")
 	m := Message{
 		Kind: Fetch, Offset: r.log.end, LastEpoch: r.log.lastEpoch(),
 		HighWatermark: r.hw, MaxBytes: r.cfg.MaxFetchBytes,
 	}
-	if r.asksEnd() {
+	if r.asksEnd() { // this replica has lost records, and first needs to know how many (floor.go)
 		m.Offset, m.LastEpoch = r.floor.End, r.floor.Epoch
 	}
-	if r.role == Follower && p.id == r.leader && r.suspicion.sign != refusedConnection {
-		m.MaxWait = r.cfg.MaxFetchWait // find the leader, or confirm it, without delay
+	// A fetch that looks for the leader, or checks a suspected one (failover rule 22), needs its response at once.
+	if r.follows(p) && r.suspicion.sign != refusedConnection {
+		m.MaxWait = r.cfg.MaxFetchWait
 	}
 	if r.cfg.FetchWindow > 1 {
-		m.Window, m.Pipelined = 1, p.window > 1 && r.self >= 0
+		m.Window = 1 // offers to pipeline (pipeline_follower.go)
+		m.Pipelined = p.window > 1 && r.self >= 0
 	}
 	r.request(actSendFetch, p, &m)
 }
 
-// handleFetchResponse truncates the log, or appends records and updates the high watermark. If the response named
-// the leader, handleResponse has already made this replica a follower. (KafkaRaftClient.handleFetchResponse)
-func (r *Replica) handleFetchResponse(in *Input, p *peer, changed bool) {
+// handleFetchResponse applies a response without an error, of this epoch. roleChanged reports whether the leader that the
+// response names has made this replica a Follower. (KafkaRaftClient.handleFetchResponse)
+func (r *Replica) handleFetchResponse(in *Input, p *peer, roleChanged bool) {
 	m := in.Message
-	if r.role != Follower || r.leader != p.id {
-		if changed {
+	if !r.follows(p) { // the response only tells who leads
+		if roleChanged {
 			r.done(actHandleFetchResponse, in)
 		} else {
 			r.backOff(r.peer(p.id))
@@ -94,21 +74,21 @@ func (r *Replica) handleFetchResponse(in *Input, p *peer, changed bool) {
 		}
 		return
 	}
-	if p.offset == Beyond {
+	if p.offset == Beyond { // the request was that of asksEnd
 		r.handleLeaderEnd(in, p)
 		return
 	}
+	// acceptPosition has checked a pipelined response, which may arrive during a flush.
 	r.assert(m.Window > 0 || r.log.end == p.offset, "the log changed while a fetch was in flight")
 	r.assert(m.Window > 0 || r.log.settled(), "a fetch was in flight while the log was not durable")
 	r.persist() // persist the epoch before appending its records
 	switch {
 	case m.Diverging.Epoch >= 0:
-		// The high watermark of this response is ignored: it may lie above records that still diverge
-		// (KAFKA-14704).
+		// Records below the truncation point may diverge too, so the response's high watermark is ignored.
 		if to := r.log.truncationPoint(m.Diverging, m.InBatch); to >= 0 && to < r.log.end {
 			r.truncate(to)
 		} else {
-			r.backOff(r.peer(p.id))
+			r.backOff(r.peer(p.id)) // no correct leader sends this, and an immediate retry would get the same
 		}
 	case m.SnapshotID != NoSnapshot:
 		r.receive(m.SnapshotID)
@@ -116,16 +96,19 @@ func (r *Replica) handleFetchResponse(in *Input, p *peer, changed bool) {
 		r.appendFetched(m)
 		r.learnHighWatermark(min(r.log.end, m.HighWatermark))
 		r.keepWindow(p, m)
-		r.lostQuorum = r.lostQuorum && m.HighWatermark == UnknownOffset
+		if leaderHasMajority := m.HighWatermark != UnknownOffset; leaderHasMajority {
+			r.lostQuorum = false // ends the handicap of failover rule 21
+		}
 	}
-	r.earlyRetries = 0
-	r.follow.fetched, r.suspicion = true, suspicion{}
-	r.follow.deadline = r.now + r.cfg.FetchTimeout
+	r.earlyRetries = 0 // the next loss of a leader may be retried early again (failover rule 17)
+	r.leaderResponded()
 	r.done(actHandleFetchResponse, in)
 }
 
+// truncate drops the records from an offset on, with their voter sets. The log is not settled until that is durable:
+// otherwise a crash could bring dropped records back behind new ones.
 func (r *Replica) truncate(to Offset) {
-	r.assert(to >= r.hwFloor, "truncation below the high watermark")
+	r.assert(to >= r.highestHW, "truncation below the high watermark")
 	r.log.cut(to)
 	if r.history.cut(to) {
 		r.takeEffect()
@@ -133,51 +116,59 @@ func (r *Replica) truncate(to Offset) {
 	r.op(OpTruncate).End = to
 	r.recordTruncation(to)
 	r.askFlush()
-	r.log.truncating, r.log.truncFlush = true, r.log.lastFlush
+	r.log.truncating = true
+	r.log.truncFlush = r.log.lastFlush
 }
 
-// appendFetched appends the whole batches of a response. It stops at the first batch that does not continue the
-// log, and the next fetch requests that batch again.
+// appendFetched appends the batches of a response. It stops at the first batch that does not fit, and the next fetch
+// requests that batch again.
 func (r *Replica) appendFetched(m *Message) {
-	base, size, n := r.log.end, 0, 0
-	last := r.log.lastEpoch()
+	base := r.log.end
+	batches, bytes := 0, 0
 	for i := range m.Batches {
 		b := &m.Batches[i]
-		fits := b.Base == r.log.end && b.Count > 0 && b.End == b.Base+Offset(b.Count) &&
-			b.Epoch >= last && b.Epoch <= r.epoch && b.Size >= 0 && size+b.Size <= len(m.Records)
-		if !fits || !r.takeControls(b) {
+		isWhole := b.Size >= 0 && bytes+b.Size <= len(m.Records)
+		if !isWhole || !r.mayAppend(b) || !r.takeControls(b) {
 			break
 		}
 		r.log.grow(b.Epoch, b.End)
-		last = b.Epoch
-		size += b.Size
-		n++
 		r.recordBatch(b)
+		batches++
+		bytes += b.Size
 	}
-	if n == 0 {
+	if batches == 0 {
 		return
 	}
-	if r.history.last() != r.voterSet {
+	if r.history.last() != r.voterSet { // a voter set applies once it is in the log, committed or not
 		r.takeEffect()
 	}
 	o := r.op(OpAppendRaw)
-	o.Base, o.End, o.Raw, o.Batches = base, r.log.end, m.Records[:size], m.Batches[:n]
+	o.Base, o.End = base, r.log.end
+	o.Raw, o.Batches = m.Records[:bytes], m.Batches[:batches]
 	r.askFlush()
 }
 
-// takeControls adds the voter sets of a batch to the history. It adds nothing if any set is not a valid successor
-// of the previous set. A leader never writes such a set, but a recovery may.
+// mayAppend reports whether a batch keeps the log's offsets consecutive and its epochs in order.
+func (r *Replica) mayAppend(b *BatchInfo) bool {
+	isConsecutive := b.Base == r.log.end && b.Count > 0 && b.End == b.Base+Offset(b.Count)
+	isInOrder := r.log.lastEpoch() <= b.Epoch && b.Epoch <= r.epoch
+	return isConsecutive && isInOrder
+}
+
+// takeControls adds the voter sets of a batch to the history. It adds nothing and returns false if a set differs from its
+// predecessor by more than one voter, which only a recovery may do.
 func (r *Replica) takeControls(b *BatchInfo) bool {
 	if b.Controls != nil && int64(len(b.Controls)) != b.Count {
-		return false
+		return false // the offsets of the sets would be wrong
 	}
 	for i, c := range b.Controls {
 		if c.Kind != KRaftVotersRecord {
 			continue
 		}
-		// Only a recovery starts an epoch with KRaftVersion and KRaftVoters records in a log that already has them.
-		recovered := i == 2 && b.Controls[1].Kind == KRaftVersionRecord && checkVoters(c.Voters) == ""
-		if !recovered && !r.history.mayFollow(c.Voters) {
+		// Only a recovery starts an epoch with LeaderChange, KRaftVersion and other voters than those in the log.
+		startsEpoch := i == firstVotersIndex && b.Controls[i-1].Kind == KRaftVersionRecord
+		isRecovered := startsEpoch && checkVoters(c.Voters) == ""
+		if !isRecovered && !r.history.mayFollow(c.Voters) {
 			r.history.cut(b.Base)
 			return false
 		}
@@ -186,23 +177,18 @@ func (r *Replica) takeControls(b *BatchInfo) bool {
 	return true
 }
 
-// learnHighWatermark raises a follower's high watermark. It ignores lower values, which are stale.
+// learnHighWatermark raises a follower's high watermark. A lower value comes from a new leader that does not know its own
+// yet, and is ignored.
 func (r *Replica) learnHighWatermark(hw Offset) {
 	if hw > r.hw {
 		r.hw = hw
-		r.hwFloor = max(r.hwFloor, hw)
+		r.highestHW = max(r.highestHW, hw)
 	}
 }
 
-// rediscovered makes an observer retry an unreachable leader after a peer confirms that the leader still leads.
-// A removed voter that may still stand keeps its timer: voters name a lost leader until they have elected another, and may
-// need this replica's log for that.
-func (r *Replica) rediscovered(m *Message) {
-	if r.self >= 0 || r.role != Follower || m.Leader != r.leader || m.Epoch != r.epoch {
-		return
-	}
-	if !r.mayStand() {
-		r.follow.deadline = r.now + r.cfg.FetchTimeout
-	}
-	r.peer(r.leader).failed = false
+// leaderResponded notes that the leader works. The follower rejects pre-votes until its fetch timer expires.
+func (r *Replica) leaderResponded() {
+	r.follow.fetched = true
+	r.suspicion = suspicion{}
+	r.restartFetchTimer()
 }

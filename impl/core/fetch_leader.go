@@ -1,59 +1,40 @@
 package core
 
-import (
-	"slices"
+// The leader's side of a fetch: the action HandleFetchRequest of the specification (KIP-595).
+//
+// KRaft has no separate acknowledgement. A follower flushes its log before it fetches, so a fetch at offset n both asks for
+// the records from n on, and acknowledges all records below n. Every commit of several voters follows from a fetch.
+//
+// For example, A leads A, B and C in epoch 5, which starts at offset 20. It has flushed its log, which ends at 23.
+//
+//	B: offset 23, last epoch 5   Valid. A and B are a majority, so the high watermark rises to 23.
+//	C: offset 22, last epoch 4   A's epoch 4 ends at 20, so C's records 20 and 21 are not A's. C is told to truncate,
+//	                             and acknowledges nothing.
+//	C: offset 20, last epoch 4   Valid. C acknowledges 20, and gets the records 20 to 22.
+//
+// Invariants:
+//
+//   - Only a fetch of the leader's epoch that continues the leader's log is counted. Any other would count records that
+//     its sender does not have, and could commit them without a majority (KAFKA-13141).
+//   - A fetch is counted for a voter only if its directory id matches too, where the voter set has one. A replaced disk
+//     has none of the voter's records (KIP-853).
+//   - A fetch is counted on arrival. Its response may wait (parked.go), which delays no commit of records that it has.
 
-	"github.com/quorate/quorate/traces/event"
-)
-
-// fetchRequest is a parked fetch, which waits for new data.
-type fetchRequest struct {
-	conn        ConnID
-	correlation int32
-	message     Message
-	deadline    Ticks
-	expires     Ticks // the deadline before it was hastened
-}
-
-// hasten shortens a fetch's wait if there is something to send. A higher high watermark waits for at least one
-// tick: records that arrive meanwhile share the response, so a commit costs one response instead of two.
-func (f *fetchRequest) hasten(r *Replica) {
-	switch m := &f.message; {
-	case r.waitsForWriters(m):
-	case m.Offset < r.log.end:
-		f.deadline = min(f.deadline, r.now+r.reserve(m))
-	case m.HighWatermark < r.hw: // always false for NoHighWatermark
-		f.deadline = min(f.deadline, r.now+max(1, r.reserve(m)))
-	}
-}
-
-// handleFetchRequest answers or parks a fetch.
+// handleFetchRequest counts a valid fetch, and answers it now or later. (KafkaRaftClient.handleFetchRequest)
 func (r *Replica) handleFetchRequest(in *Input) {
 	m := in.Message
-	observer := voterIndex(r.voters, m.From) < 0
-	if !observer {
-		r.lead.firstFetch.arrived() // even if its log diverges
+	fromVoter := voterIndex(r.voters, m.From) >= 0
+	if fromVoter {
+		r.lead.firstFetch.arrived() // even an invalid fetch shows that voters can connect
 	}
-	awaitsTurn := observer && r.awaitsTurn(m) // before the fetch is recorded
-	answer, readTo := r.fetchRequest(m)
+	awaitsTurn := !fromVoter && r.awaitsTurn(m) // needs the observer's previous fetch, which countFetch overwrites
+
+	answer, readTo := r.evaluateFetch(m)
 	if r.parkPipelined(in, &answer) {
 		return
 	}
-	mayWait := answer.continuesLog() && m.MaxWait > 0
-	if mayWait && (readTo == 0 || awaitsTurn || r.waitsForWriters(m) || r.reserve(m) > 0) {
-		wait := m.MaxWait
-		if m.From.ID >= 0 {
-			// A Kafka replica requests a 500 ms wait even if its fetch timeout is shorter.
-			wait = min(wait, r.cfg.MaxFetchWait)
-		}
-		f := fetchRequest{conn: in.Conn, correlation: in.Correlation, message: *m, deadline: r.now + wait, expires: r.now + wait}
-		f.hasten(r)
-		if observer {
-			r.observers.park(&f)
-		} else {
-			r.parked = append(r.parked, f)
-		}
-		r.finish(actHandleFetchRequest, event.Args{Park: true}, in, nil)
+	if answer.continuesLog() && r.shouldPark(m, readTo > 0, awaitsTurn) {
+		r.park(in, fromVoter)
 		return
 	}
 	r.answerFetch(in, &answer, readTo)
@@ -62,23 +43,15 @@ func (r *Replica) handleFetchRequest(in *Input) {
 	}
 }
 
-// fetchRequest validates a fetch, records the sender's progress, and returns the response. The response is to carry
-// the records from the fetch offset up to readTo, which is 0 if there are none. An invalid fetch does not count as
-// progress (KAFKA-13141). (KafkaRaftClient.tryCompleteFetchRequest)
-func (r *Replica) fetchRequest(m *Message) (answer Message, readTo Offset) {
+// evaluateFetch validates and counts a fetch, and returns its response. The driver is to add the records from the fetch
+// offset up to readTo, which is 0 if there are none. (KafkaRaftClient.tryCompleteFetchRequest)
+func (r *Replica) evaluateFetch(m *Message) (answer Message, readTo Offset) {
 	answer = r.validateFetch(m)
 	if !answer.continuesLog() {
 		return answer, 0
 	}
-	r.lead.follow(r, m.From, m.Offset)
-	if i := voterIndex(r.voters, m.From); i >= 0 {
-		v := &r.lead.voters[i]
-		v.end, v.lastFetch, v.hasFetch = m.Offset, r.now, true
-		v.response.acknowledge(r.now, m.Offset)
-		r.noteQuorum(i)
-		r.advanceHighWatermark()
-	}
-	answer.HighWatermark = r.hw
+	r.countFetch(m)
+	answer.HighWatermark = r.hw // countFetch may have raised it
 	if r.log.end <= m.Offset {
 		return answer, 0
 	}
@@ -86,35 +59,44 @@ func (r *Replica) fetchRequest(m *Message) (answer Message, readTo Offset) {
 	return answer, r.log.end
 }
 
-// validateFetch returns the response to a fetch, without records.
-func (r *Replica) validateFetch(m *Message) (answer Message) {
-	answer = Message{HighWatermark: UnknownOffset, Diverging: NoEpochEnd}
-	answer.Error = r.checkFetchRequest(m)
-	if answer.Error != None {
-		return answer
+// validateFetch returns the response to a fetch, without records, and changes nothing. The response has one of four
+// outcomes: an error, a snapshot to fetch, a point to truncate to, or none of those (continuesLog).
+func (r *Replica) validateFetch(m *Message) Message {
+	if err := r.checkFetchRequest(m); err != None {
+		return fetchError(err)
 	}
+	answer := Message{HighWatermark: r.hw, Diverging: NoEpochEnd}
 	if r.log.belowLog(m.Offset, m.LastEpoch) {
-		answer.SnapshotID, answer.HighWatermark = r.log.latest(), r.hw
+		answer.SnapshotID = r.log.latest()
 		return answer
 	}
 	if d, diverges := r.log.diverges(m.Offset, m.LastEpoch); diverges {
-		answer.Diverging, answer.HighWatermark = d, r.hw
+		answer.Diverging = d
 		return answer
 	}
 	if m.InBatch > 0 {
-		// The epochs agree, but the logs do not: reformatted disks have reused an epoch. The records
-		// before the batch may be the same.
-		answer.Diverging, answer.HighWatermark = EpochEnd{Epoch: m.LastEpoch, End: m.Offset - m.InBatch}, r.hw
-		return answer
+		// The sender's log ends inside one of the leader's batches. So the logs differ although their epochs agree:
+		// reformatted disks have reused an epoch. The records before the batch may be the same.
+		answer.Diverging = EpochEnd{Epoch: m.LastEpoch, End: m.Offset - m.InBatch}
 	}
-	answer.HighWatermark = r.hw
 	return answer
 }
 
-// checkFetchRequest validates a Fetch request, with the checks in Kafka's order.
+// fetchError returns the Fetch response with an error.
+func fetchError(err ErrorCode) Message {
+	return Message{Error: err, HighWatermark: UnknownOffset, Diverging: NoEpochEnd}
+}
+
+// continuesLog reports whether a Fetch response accepts the position of its request.
+func (m *Message) continuesLog() bool {
+	return m.Error == None && m.Diverging.Epoch < 0 && m.SnapshotID == NoSnapshot
+}
+
+// checkFetchRequest returns the error of a Fetch request, or None. The checks are in Kafka's order.
 func (r *Replica) checkFetchRequest(m *Message) ErrorCode {
-	switch {
-	case m.MaxWait < 0, m.Offset < 0, m.LastEpoch < 0, m.LastEpoch > m.Epoch, m.Epoch > MaxEpoch:
+	isNegative := m.MaxWait < 0 || m.Offset < 0 || m.LastEpoch < 0
+	isImpossible := m.LastEpoch > m.Epoch || m.Epoch > MaxEpoch // no log is ahead of its replica's epoch
+	if isNegative || isImpossible {
 		return InvalidRequest
 	}
 	return r.checkLeaderRequest(m)
@@ -136,74 +118,32 @@ func (r *Replica) checkLeaderRequest(m *Message) ErrorCode {
 	return None
 }
 
-// answerFetch ends the action with the response. The driver reads the records.
+// countFetch records a valid fetch as an acknowledgement. A voter's may commit records, and keeps the leader from
+// resigning. An observer's does neither.
+func (r *Replica) countFetch(m *Message) {
+	r.noteProgress(m.From, m.Offset)
+	if i := voterIndex(r.voters, m.From); i >= 0 {
+		v := &r.lead.voters[i]
+		v.end = m.Offset
+		v.hasFetch, v.lastFetch = true, r.now
+		v.response.acknowledge(r.now, m.Offset)
+		r.noteQuorum(i)
+		r.advanceHighWatermark()
+	}
+}
+
+// answerFetch ends the action with the response. The driver reads the records up to readTo.
 func (r *Replica) answerFetch(in *Input, answer *Message, readTo Offset) {
 	m := in.Message
 	answer.Kind, answer.Response = Fetch, true
-	answer.Epoch, answer.Leader = r.epoch, r.namedLeader(in.Message.From.ID)
-	send := Op{
+	answer.Epoch = r.epoch
+	answer.Leader = r.namedLeader(m.From.ID)
+	isPipelined := answer.Window > 0
+	if i := voterIndex(r.voters, m.From); i >= 0 && readTo > 0 && !isPipelined {
+		r.lead.voters[i].response.sent(r.now, readTo)
+	}
+	r.finish(actHandleFetchRequest, noArgs, in, &Op{
 		Kind: OpSendResponse, Conn: in.Conn, Correlation: in.Correlation, Message: *answer,
 		ReadTo: readTo, MaxBytes: m.MaxBytes,
-	}
-	if i := voterIndex(r.voters, m.From); readTo > 0 && answer.Window == 0 && i >= 0 {
-		v := &r.lead.voters[i].response
-		v.end, v.at = readTo, r.now
-	}
-	r.finish(actHandleFetchRequest, noArgs, in, &send)
-}
-
-// wakeParked completes the voters' parked fetches that have new data or have timed out. Completing a fetch
-// validates it again and records its progress.
-func (r *Replica) wakeParked() {
-	kept := 0
-	for i := range r.parked {
-		f := &r.parked[i]
-		f.hasten(r)
-		if r.now >= f.deadline {
-			r.completeFetch(f)
-			continue
-		}
-		if kept != i {
-			r.parked[kept] = *f
-		}
-		kept++
-	}
-	r.parked = r.parked[:kept]
-}
-
-func (r *Replica) completeFetch(f *fetchRequest) {
-	answer, readTo := r.fetchRequest(&f.message)
-	in := Input{Kind: InputRequest, Conn: f.conn, Correlation: f.correlation, Message: &f.message}
-	r.answerFetch(&in, &answer, readTo)
-}
-
-// unpark forgets the fetches of a connection that was closed.
-func (r *Replica) unpark(conn ConnID) {
-	r.dropPipeline(conn)
-	closed := func(f fetchRequest) bool { return f.conn == conn }
-	r.parked = slices.DeleteFunc(r.parked, closed)
-	r.observers.parked = slices.DeleteFunc(r.observers.parked, closed)
-}
-
-// failWaiting fails the fetches and client operations that wait on a replica that is no longer the
-// leader.
-func (r *Replica) failWaiting() {
-	for _, p := range r.pipelines {
-		r.parked = append(r.parked, p.fetches...)
-	}
-	r.parked = append(r.parked, r.observers.parked...)
-	r.pipelines, r.observers.parked = nil, nil
-	for i := range r.parked {
-		f := &r.parked[i]
-		answer := Message{Error: NotLeaderOrFollower, HighWatermark: UnknownOffset, Diverging: NoEpochEnd}
-		in := Input{Kind: InputRequest, Conn: f.conn, Correlation: f.correlation, Message: &f.message}
-		r.answerFetch(&in, &answer, 0)
-	}
-	r.parked = r.parked[:0]
-	r.failAppends()
-	r.failReads()
-	r.failVoterChange()
-	if r.flush {
-		r.askFlush()
-	}
+	})
 }

@@ -1,6 +1,7 @@
 package core
 
-// A candidate asks for votes on its own connections, so it can win although nobody can connect to it. Such a leader never commits.
+// A candidate asks for votes on its own connections, so it can win although nobody can connect to it. Such a leader
+// never commits, and should make way early. These are rules 19 to 21 of failover.go, which only move timers.
 
 // firstFetch is a new leader's wait for a sign that some voter can connect to it.
 type firstFetch struct {
@@ -10,7 +11,8 @@ type firstFetch struct {
 
 func (f *firstFetch) arrived() { *f = firstFetch{deadline: Never} }
 
-// mayResignEarly reports whether a new leader's wait is urgent. It is if the previous leader has worked.
+// mayResignEarly reports whether a new leader's wait is urgent. It is if the previous epoch had a leader that wrote
+// records, and this replica has not lacked a majority itself. So at most every other leader resigns early.
 func (r *Replica) mayResignEarly() bool {
 	return r.log.end > 0 && r.log.lastEpoch() == r.epoch-1 && !r.lostQuorum
 }
@@ -23,10 +25,10 @@ func (r *Replica) mayResignEarly() bool {
 // connections and flushes take. In case they have become slower, the next leader waits the whole time.
 func (r *Replica) expectFirstFetches() {
 	l := &r.lead
-	if l.hadQuorum || r.hw != UnknownOffset {
+	if hasWorked := l.hadQuorum || r.hw != UnknownOffset; hasWorked {
 		return
 	}
-	informed, others := 0, 0
+	informed, others := 0, 0 // the voters that know of this leader, with and without itself
 	for i := range l.voters {
 		switch {
 		case i == r.self:
@@ -40,8 +42,10 @@ func (r *Replica) expectFirstFetches() {
 		l.checkQuorum = min(l.checkQuorum, r.now+r.cfg.FetchTimeout)
 	}
 	if others >= majority(len(l.voters)) && l.firstFetch.isUrgent && r.cfg.PreVote {
+		// Before its first fetch, a voter stores the leader and connects to it. The election took both, and is counted twice.
 		election := r.now - r.nominee.stood
-		l.firstFetch.deadline = min(l.firstFetch.deadline, r.now+r.cfg.ElectionTimeout/4+2*election)
+		margin := r.cfg.ElectionTimeout / 4
+		l.firstFetch.deadline = min(l.firstFetch.deadline, r.now+2*election+margin)
 	}
 }
 

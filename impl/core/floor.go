@@ -49,7 +49,7 @@ func (r *Replica) handleLeaderEnd(in *Input, p *peer) {
 		return
 	}
 	r.floor.End = diverging.End
-	r.follow.deadline = r.now + r.cfg.FetchTimeout
+	r.restartFetchTimer()
 	r.done(actHandleFetchResponse, in)
 }
 

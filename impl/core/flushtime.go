@@ -1,6 +1,7 @@
 package core
 
-// flushTime measures the flushes of the log, one at a time.
+// flushTime measures the flushes of the log, one at a time. The failover scales its delays by them (rules 14 and 23).
+// A completion also covers the flushes before it, so the timed one may complete under a later number.
 type flushTime struct {
 	// latest is the duration of the last flush that was timed, and previous that of the one before.
 	latest, previous Ticks

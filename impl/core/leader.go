@@ -1,56 +1,82 @@
 package core
 
-import "slices"
+// A leader answers requests as they arrive (fetch_leader.go, snapshot_leader.go), and does everything else at the end of each
+// step, in leaderWork. This file has its state, that work, and the time at which more of it is due.
 
-// leaderState is a leader's view of the voters (LeaderState).
+// leaderState is what a leader knows in its epoch (LeaderState). None of it is stored or outlives the epoch: an
+// acknowledgement from an earlier epoch could be for records that the voter has since truncated.
+//
+// Invariants:
+//
+//   - The log's records from epochStart on are of this epoch, and the leader never truncates.
+//   - The high watermark is unknown, or above epochStart (advanceHighWatermark).
+//   - voters[i] describes Replica.voters[i]. reorder keeps that true when the voter set changes.
 type leaderState struct {
-	epochStart    Offset
-	changeWritten bool         // the epoch's LeaderChange record is in the log
-	granting      []ReplicaID  // the voters that elected this leader
-	voters        []voterState // in the order of the voter set
-	scratch       []Offset
-	progress      []Progress // progress of all fetching replicas, for Describe
-	checkQuorum   Ticks      // when the leader resigns unless a majority has fetched
-	quorumSince   Ticks      // when the check-quorum timer was last restarted
-	hadQuorum     bool       // a majority has fetched in this epoch
-	firstFetch    firstFetch
-	heartbeat     Ticks      // when to check which voters need a BeginQuorumEpoch
-	batch         Offset     // base offset of the last client batch
-	committed     Ticks      // the last time the high watermark rose or the log was fully committed
-	batchAt       Ticks      // when the last client batch was written
-	latency       minLatency // of commits
-	readLatency   minLatency // of read rounds
-	distant       bool       // see Replica.Distant
-	nextProbe     Ticks      // when the round trips may be measured again
-	returns       returningWriters
-	ahead         refusals
+	// What is committed.
+	epochStart    Offset // the log end at the election, and so the offset of the LeaderChange record
+	changeWritten bool   // that record is in the log; it is by the end of the step that elects the leader
+	voters        []voterState
+	scratch       []Offset // one for each voter, so that advanceHighWatermark does not allocate
+
+	// What the leader reports.
+	granting []ReplicaID // the voters that elected it, for the LeaderChange record
+	progress []Progress  // of all replicas that fetch, voters or not (describe.go)
+
+	// When it announces itself (begin_end.go) and resigns (checkquorum.go, firstfetch.go, ahead.go).
+	heartbeat   Ticks // when to check which voters need a BeginQuorumEpoch
+	checkQuorum Ticks // when it resigns unless a majority has fetched
+	quorumSince Ticks // when the check-quorum timer was last restarted
+	hadQuorum   bool  // a majority has fetched in this epoch
+	firstFetch  firstFetch
+	ahead       refusals
+
+	// When it starts a batch (pacing.go) and answers a fetch (parked.go).
+	batchBase   Offset // the base offset of the last client batch
+	batchAt     Ticks  // when that batch was written
+	committedAt Ticks  // the last time that the high watermark rose, or the log was fully committed
+	returns     returningWriters
+
+	// How far away the voters are (distance.go).
+	latency     minLatency // of commits
+	readLatency minLatency // of read rounds
+	distant     bool       // see Replica.Distant
+	nextProbe   Ticks      // when the round trips may be measured again
 }
 
+// voterState is a leader's view of one voter. Only end and confirmed affect safety.
 type voterState struct {
-	end       Offset      // the last valid fetch offset; for the leader, its flushed end
-	directory DirectoryID // directory id in the last valid fetch
-	lastFetch Ticks
-	response  lastResponse
-	trip      minLatency // of the recent BeginQuorumEpoch requests
-	confirmed int64      // the last read round that the voter has confirmed
-	hasFetch  bool
-	fetched   bool // the voter has fetched since the check-quorum timer was set
-	beginDue  bool // a BeginQuorumEpoch is to be sent
-	answered  bool // the voter has answered a BeginQuorumEpoch, since any transfer began
-	// disconnected is set if the idle connection to the voter has ended since the last heartbeat.
-	disconnected bool
+	// end is the offset below which the voter has flushed the leader's log, or UnknownOffset. It is the offset of the
+	// voter's last valid fetch, and for the leader itself its flushed end. It is never above the leader's log end. It
+	// can fall, if the voter has lost records.
+	end Offset
+	// confirmed is the last read round that had begun before a request that the voter has answered (reads.go).
+	confirmed int64
+	// directory is the directory id in the last valid fetch. An upgrade writes it to the first voter set.
+	directory DirectoryID
+
+	hasFetch  bool  // a valid Fetch or FetchSnapshot request has arrived in this epoch
+	lastFetch Ticks // when the last one did, if hasFetch is set
+	fetched   bool  // the voter has counted for check-quorum since that timer was restarted
+
+	beginDue     bool // a BeginQuorumEpoch is to be sent
+	answered     bool // the voter has answered one, since any transfer began
+	disconnected bool // the idle connection to the voter has ended since the last heartbeat
+
+	response lastResponse // times its fetches (reserve.go)
+	trip     minLatency   // of the recent BeginQuorumEpoch requests (distance.go)
 }
 
+// start initializes the state of a new leader. It keeps only the memory of the previous state.
 func (l *leaderState) start(r *Replica) {
 	n := len(r.voters)
 	*l = leaderState{
-		epochStart: r.log.end,
-		granting:   l.granting[:0],
-		voters:     append(l.voters[:0], make([]voterState, n)...),
-		scratch:    append(l.scratch[:0], make([]Offset, n)...),
-		heartbeat:  r.now,
-		committed:  r.now,
-		firstFetch: firstFetch{isUrgent: r.mayResignEarly(), deadline: Never},
+		epochStart:  r.log.end,
+		voters:      append(l.voters[:0], make([]voterState, n)...),
+		scratch:     append(l.scratch[:0], make([]Offset, n)...),
+		granting:    l.granting[:0],
+		heartbeat:   r.now,
+		committedAt: r.now,
+		firstFetch:  firstFetch{isUrgent: r.mayResignEarly(), deadline: Never},
 	}
 	for i := range l.voters {
 		l.voters[i].end = UnknownOffset // includes the leader, until it flushes a record of the epoch
@@ -61,227 +87,64 @@ func (l *leaderState) start(r *Replica) {
 	r.restartCheckQuorum()
 }
 
-// leaderWork performs a leader's duties other than answering requests.
+// leaderWork writes what is due, and then answers what waits. The order lets one step carry a record as far as it can go.
 func (r *Replica) leaderWork() {
-	l := &r.lead
-	if !l.changeWritten {
+	if !r.lead.changeWritten {
 		r.appendLeaderChange()
 	}
 	r.drain()
-	if r.flush {
-		// The followers fetch while the leader flushes: see wakeParked.
+	if r.needsFlush { // one flush covers all that this step has written
 		r.askFlush()
 	}
+
+	// The records are sent while that flush runs. That is safe, since the leader counts itself only afterwards (flushed).
 	r.wakeParked()
 	r.wakePipelines()
 	r.wakeObservers()
+
 	r.completeAppends()
 	r.serveReads()
 	r.completeVoterChange()
-	if r.now >= l.heartbeat {
-		for i := range l.voters {
-			v := &l.voters[i]
-			// A voter that fetches knows its leader.
-			if i != r.self && (!v.hasFetch || v.lastFetch+r.heartbeatPeriod() <= r.now) {
-				v.beginDue = true
-			}
-			if v.disconnected || r.peers[i].failed { // keeps UnreachedVoters up to date
-				v.beginDue, v.disconnected = true, false
-			}
-		}
-		l.heartbeat = r.now + r.heartbeatPeriod()
+
+	if r.now >= r.lead.heartbeat {
+		r.scheduleHeartbeats()
 	}
 }
 
-func (r *Replica) heartbeatPeriod() Ticks { return max(1, r.cfg.FetchTimeout/2) }
-
-// sendBeginQuorumEpochs announces the leader to voters, and asks them to confirm reads.
-func (r *Replica) sendBeginQuorumEpochs() {
-	for i := range r.lead.voters {
-		v := &r.lead.voters[i]
-		confirm := r.reads.active() && v.confirmed < r.reads.round
-		p := &r.peers[i]
-		first := (v.beginDue || confirm) && r.ready(p)
-		if first || confirm && r.mayAskAgain(p) {
-			v.beginDue = false
-			r.sendBeginQuorumEpoch(p)
-		}
+// failWaiting fails everything that waits for leaderWork. Every other role calls it at the end of each step, so the
+// clients and followers of a deposed leader look for its successor at once.
+func (r *Replica) failWaiting() {
+	r.failParked()
+	r.failAppends()
+	r.failReads()
+	r.failVoterChange()
+	if r.needsFlush {
+		// The replica has written as the leader in this step, and was deposed before leaderWork. It can neither fetch nor
+		// ask for votes until those records are flushed.
+		r.askFlush()
 	}
 }
 
-func (r *Replica) sendBeginQuorumEpoch(p *peer) {
-	m := Message{Kind: BeginQuorumEpoch, To: r.voters[p.voter], Pipelined: p.busy}
-	if r.reads.active() {
-		m.Read = r.reads.round
-	}
-	r.request(actSendBeginQuorumEpoch, p, &m)
-}
-
-// handleBeginQuorumEpochRequest follows the leader that announces itself.
-func (r *Replica) handleBeginQuorumEpochRequest(in *Input) {
-	m := in.Message
-	answer := Message{Read: m.Read}
-	answer.Error = r.fencedVoterRequest(m)
-	if answer.Error == None {
-		switch {
-		case !r.learn(m.Epoch, m.From.ID, true):
-			answer.Error = InvalidRequest
-		case !r.addressedToSelf(m):
-			answer.Error = InvalidVoterKey
-		}
-	}
-	r.respond(actHandleBeginQuorumEpochRequest, in, &answer)
-}
-
-// handleBeginQuorumEpochResponse notes that a voter follows this leader. A change of role forgets the request, and handleResponse
-// has dealt with any other epoch.
-func (r *Replica) handleBeginQuorumEpochResponse(in *Input, p *peer) {
-	r.assert(r.role == Leader, "awaited a response to BeginQuorumEpoch without being the Leader")
-	r.confirmRead(p)
-	r.awaitLater(p)
-	r.noteReceiving(p.voter, in.Size)
-	if p.voter >= 0 {
-		r.lead.voters[p.voter].answered = true
-		r.noteTrip(p.voter, r.now-p.sent)
-		r.expectFirstFetches()
-	}
-	r.done(actHandleBeginQuorumEpochResponse, in)
-}
-
-// successors returns the other voters, in descending order of log end offset.
-func (r *Replica) successors() []ReplicaKey {
-	var order []int
-	for i := range r.voters {
-		if i != r.self {
-			order = append(order, i)
-		}
-	}
-	slices.SortStableFunc(order, func(a, b int) int {
-		x, y := r.lead.voters[a].end, r.lead.voters[b].end
-		switch {
-		case x > y:
-			return -1
-		case x < y:
-			return 1
-		}
-		return int(r.voters[a].ID - r.voters[b].ID)
-	})
-	keys := make([]ReplicaKey, len(order))
-	for i, v := range order {
-		keys[i] = r.voters[v]
-	}
-	return keys
-}
-
-func (r *Replica) sendEndQuorumEpochs() {
-	for i, acked := range r.resigned.acked {
-		if p := &r.peers[i]; !acked && r.ready(p) && !r.awaitsOthers(i) {
-			r.sendEndQuorumEpoch(p)
-		}
-	}
-}
-
-// sendEndQuorumEpoch asks one voter to elect another leader.
-func (r *Replica) sendEndQuorumEpoch(p *peer) {
-	r.request(actSendEndQuorumEpoch, p, &Message{Kind: EndQuorumEpoch, Preferred: r.resigned.preferred})
-}
-
-// handleEndQuorumEpochRequest shortens the fetch timer of a follower of the leader
-// that resigned.
-func (r *Replica) handleEndQuorumEpochRequest(in *Input) {
-	m := in.Message
-	answer := Message{}
-	answer.Error = r.fencedVoterRequest(m)
-	if answer.Error == None && !r.learn(m.Epoch, m.From.ID, true) {
-		answer.Error = InvalidRequest
-	}
-	follows := answer.Error == None && r.role == Follower && r.leader == m.From.ID
-	if follows && r.cfg.GrantPreVoteAfterEnd {
-		r.follow.fetched = false
-	}
-	r.respond(actHandleEndQuorumEpochRequest, in, &answer)
-	if follows {
-		r.leaderResigns(m.Preferred)
-	}
-}
-
-func (r *Replica) handleEndQuorumEpochResponse(in *Input, p *peer, changed bool) {
-	acked := r.role == Resigned && in.Message.Epoch == r.epoch
-	if acked {
-		r.resigned.acked[p.voter] = true
-	}
-	if acked || changed {
-		r.done(actHandleEndQuorumEpochResponse, in)
-	}
-}
-
-// restartCheckQuorum gives the leader another 1.5 fetch timeouts. A sole voter has no deadline.
-func (r *Replica) restartCheckQuorum() {
-	l := &r.lead
-	for i := range l.voters {
-		l.voters[i].fetched = false
-	}
-	l.quorumSince = r.now
-	l.checkQuorum = r.now + r.cfg.FetchTimeout + r.cfg.FetchTimeout/2
-	if len(l.voters) == 1 && r.self == 0 {
-		l.checkQuorum = Never
-	}
-}
-
-// LeadsUntil returns the time at which a leader resigns, unless a majority fetches before. It is undefined in other roles.
-func (r *Replica) LeadsUntil() Ticks { return min(r.lead.checkQuorum, r.lead.firstFetch.deadline) }
-
-// noteQuorum records a voter's fetch for check-quorum. The leader counts toward the majority if it is a voter.
-func (r *Replica) noteQuorum(voter int) {
-	l := &r.lead
-	l.voters[voter].fetched = true
-	l.firstFetch.arrived()
-	n := 0
-	if r.self >= 0 {
-		n = 1
-	}
-	for i := range l.voters {
-		if l.voters[i].fetched {
-			n++
-		}
-	}
-	if n >= majority(len(l.voters)) {
-		l.hadQuorum, r.lostQuorum = true, false
-		r.restartCheckQuorum()
-	}
-}
-
+// leaderWake returns the next time at which a leader has work without an input. A missing timer would stall that work
+// until the next input, so each part of leaderWork that waits for a time has a line here.
 func (r *Replica) leaderWake() Ticks {
-	wake := min(r.LeadsUntil(), r.clients.wake())
-	if len(r.lead.voters) > 1 || r.self < 0 {
+	// The end of the leadership, and the heartbeats that prevent it.
+	wake := r.LeadsUntil()
+	if !r.isOnlyVoter() {
 		wake = min(wake, r.lead.heartbeat)
 	}
-	if r.awaitsFetches() {
-		wake = min(wake, r.now+1)
-	}
-	if r.Distant() && r.now < r.nextBatch() {
-		wake = min(wake, r.nextBatch())
-	}
-	if r.awaitsWriters() && len(r.parked) > 0 {
-		wake = min(wake, r.lead.returns.awaited)
-	}
-	if due := r.nextRound(); due > r.now {
+
+	// Client operations.
+	wake = min(wake, r.clients.wake(), r.pacingWake())
+	if due := r.nextRound(); due > r.now { // a read round that is overdue waits for the high watermark, not for a time
 		wake = min(wake, due)
 	}
 	if r.transfer.active {
 		wake = min(wake, r.transfer.deadline)
 	}
-	for _, p := range r.pipelines {
-		wake = min(wake, p.due(r))
-	}
 	if r.change.active {
 		wake = min(wake, r.change.deadline)
 	}
-	if len(r.observers.parked) > 0 {
-		wake = min(wake, r.observers.due)
-	}
-	for i := range r.parked {
-		wake = min(wake, r.parked[i].deadline)
-	}
-	return wake
+
+	return min(wake, r.parkedWake())
 }

@@ -1,11 +1,16 @@
 package core
 
-// logState is the core's view of the log: offsets and epochs, but no bytes.
+// logState is the core's view of the log: offsets and epochs, but no bytes. That is enough to compare logs, because an epoch
+// has one leader: two logs with a record of the same offset and epoch are equal up to that record.
+//
+// For example, the epochs (3 from 10) and (5 from 14) with the end 20 stand for the records 10 to 13 of epoch 3, and 14 to 19
+// of epoch 5. A fetch at offset 16 with last epoch 4 diverges, and is told that epoch 3 ends at 14.
 type logState struct {
 	start, end Offset
 	// flushed is the offset below which the log is known to be durable.
 	flushed Offset
-	epochs  []EpochStart
+	// epochs ascend in epoch and in offset. The first begins at start, and each has a record.
+	epochs []EpochStart
 	// snapshots lists the stored snapshots in ascending order. If start is not 0, the first snapshot ends at start.
 	snapshots []Snapshot
 	// lastFlush is the latest requested flush. truncFlush is the flush that makes the latest truncation durable,
@@ -60,7 +65,7 @@ func (l *logState) endOffsetForEpoch(e Epoch) EpochEnd {
 // see belowLog.
 func (l *logState) diverges(offset Offset, epoch Epoch) (EpochEnd, bool) {
 	if offset == 0 && l.start == 0 {
-		return NoEpochEnd, false
+		return NoEpochEnd, false // an empty log is a prefix of any
 	}
 	if end := l.endOffsetForEpoch(epoch); end.Epoch != epoch || end.End < offset {
 		return end, true
@@ -74,13 +79,13 @@ func (l *logState) diverges(offset Offset, epoch Epoch) (EpochEnd, bool) {
 // in all logs; inBatch is 0 unless voters that had lost their disks led an epoch twice.
 func (l *logState) truncationPoint(d EpochEnd, inBatch Offset) Offset {
 	local := EpochEnd{Epoch: 0, End: l.end}
-	if d.Epoch != 0 {
+	if d.Epoch != 0 { // the leader has no earlier record at all if it names epoch 0, and then its end applies
 		local = l.endOffsetForEpoch(d.Epoch)
 	}
 	if local.Epoch == d.Epoch && d.End < local.End {
 		return d.End - inBatch
 	}
-	return local.End
+	return local.End // this log's records of later epochs are not the leader's
 }
 
 // grow extends the log to end, with records of the given epoch.

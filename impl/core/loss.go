@@ -15,29 +15,37 @@ type Loss struct {
 func (r *Replica) Loss() *Loss { return r.loss }
 
 // committed returns the highest offset that this process or an earlier process knew to be committed.
-func (r *Replica) committed() Offset { return max(r.hwFloor, r.kept) }
+func (r *Replica) committed() Offset { return max(r.highestHW, r.savedCommit) }
 
-// cutsCommitted reports whether a response would make a follower drop records that it knows to be
-// committed, by truncation or by an unwanted snapshot. Only a leader that has lost its disk, or is
-// faulty, sends one. This check comes first, and the whole response is then ignored.
+// cutsCommitted reports whether a Fetch response must be ignored, because it would drop records that this replica knows to
+// be committed, or offers a snapshot that it must not take. Only a leader that has lost its disk, or is faulty, sends one.
+// If committed records are at stake, it records the Loss.
 func (r *Replica) cutsCommitted(m *Message) bool {
 	if m.Kind != Fetch || m.Error != None || m.Epoch != r.epoch {
-		return false
+		return false // such a response changes no log
 	}
-	to := r.log.end
 	switch {
 	case m.Diverging.Epoch >= 0:
-		to = r.log.truncationPoint(m.Diverging, m.InBatch)
-		if to < 0 || to >= r.committed() {
+		to := r.log.truncationPoint(m.Diverging, m.InBatch)
+		if to < 0 || to >= r.committed() { // handleFetchResponse refuses a negative offset
 			return false
 		}
-	case m.SnapshotID == NoSnapshot || r.wants(m.SnapshotID) && m.SnapshotID.End > r.kept:
+		r.noteLoss(to)
+		return true
+	case m.SnapshotID == NoSnapshot:
 		return false
-	case !r.log.contains(m.SnapshotID):
-		to = r.log.start // the snapshot would replace the whole log
+	case r.wants(m.SnapshotID) && m.SnapshotID.End > r.savedCommit: // it covers all records known to be committed
+		return false
+	case r.log.contains(m.SnapshotID): // it would only replace the log by a prefix of it
+		return true
 	}
-	if to < r.committed() && r.role == Follower {
-		r.loss = &Loss{From: to, To: r.committed(), Leader: r.leader, Epoch: r.epoch}
-	}
+	r.noteLoss(r.log.start) // the snapshot would replace the whole log
 	return true
+}
+
+// noteLoss records that this follower's leader lacks the committed records from an offset on, if there are any.
+func (r *Replica) noteLoss(from Offset) {
+	if from < r.committed() && r.role == Follower {
+		r.loss = &Loss{From: from, To: r.committed(), Leader: r.leader, Epoch: r.epoch}
+	}
 }

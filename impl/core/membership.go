@@ -26,6 +26,9 @@ type voterChange struct {
 	deadline Ticks
 }
 
+// isWritten reports whether the new set is in the log. The change may then take effect even if it fails here.
+func (c *voterChange) isWritten() bool { return c.record != UnknownOffset }
+
 // addVoter performs the first part of AddRaftVoter, before the new voter is contacted
 // (AddVoterHandler.handleAddVoterRequest).
 func (r *Replica) addVoter(in *Input) {
@@ -52,7 +55,8 @@ func (r *Replica) addVoter(in *Input) {
 // or it could delay commits. (handleApiVersionsResponse)
 func (r *Replica) voterChecked(in *Input) {
 	c := &r.change
-	if !c.active || c.client != in.Client || c.removes || c.record != UnknownOffset {
+	awaitsCheck := c.active && !c.removes && !c.isWritten()
+	if !awaitsCheck || c.client != in.Client {
 		return // the change was abandoned
 	}
 	refused := Result{Error: in.Error, Reason: in.Reason}
@@ -154,7 +158,7 @@ func (r *Replica) checkVoterChange(in *Input) Result {
 		return Result{Error: InvalidRequest, Reason: "the voter's id must not be negative"}
 	case key.Directory == DirectoryID{}:
 		return Result{Error: InvalidRequest, Reason: "the directory id of the voter is missing"}
-	case in.Voter.Info == "" && in.Reason != "":
+	case in.Voter.Info == "" && in.Reason != "": // the driver could not encode the voter, and says why
 		return Result{Error: InvalidRequest, Reason: in.Reason}
 	case in.Kind != InputRemoveVoter && in.Voter.Info == "":
 		return Result{Error: InvalidRequest, Reason: "the voter has no endpoint for the quorum's listener name"}
@@ -167,7 +171,7 @@ func (r *Replica) checkVoterChange(in *Input) Result {
 		return Result{Error: RequestTimedOut, Reason: "the leader has not committed a record of its epoch yet"}
 	case !r.voterSet.Dynamic():
 		return Result{Error: UnsupportedVersion, Reason: "the voter set is static: upgrade kraft.version to 1 first"}
-	case r.voterSet.Offset < 0, r.voterSet.Offset >= r.hw:
+	case r.voterSet.Offset == ZeroCheckpoint, r.voterSet.Offset >= r.hw:
 		return Result{Error: RequestTimedOut, Reason: "the previous voter change is not committed yet"}
 	}
 	return Result{}
@@ -193,26 +197,29 @@ func (r *Replica) appendVoters(action string, set []Voter, about ReplicaKey) {
 // completeVoterChange completes a change whose record is committed or that has timed out. After a timeout, the
 // record may still be committed.
 func (r *Replica) completeVoterChange() {
-	if c := &r.change; c.active && c.record != UnknownOffset && c.record < r.hw {
+	if c := &r.change; c.active && c.isWritten() && c.record < r.hw {
 		r.endVoterChange(Result{Offset: c.record})
 	}
 	r.expireVoterChange()
 }
 
 func (r *Replica) expireVoterChange() {
-	if c := &r.change; c.active && r.now >= c.deadline {
-		late := Result{Error: RequestTimedOut, Unknown: c.record != UnknownOffset, Reason: "the voter did not report its supported versions in time"}
-		if late.Unknown {
-			late.Reason = "no majority of the new voter set replicated the change in time"
-		}
-		r.endVoterChange(late)
+	c := &r.change
+	if !c.active || r.now < c.deadline {
+		return
 	}
+	late := Result{Error: RequestTimedOut, Reason: "the voter did not report its supported versions in time"}
+	if c.isWritten() {
+		late.Unknown = true
+		late.Reason = "no majority of the new voter set replicated the change in time"
+	}
+	r.endVoterChange(late)
 }
 
 // failVoterChange ends a change on the loss of leadership.
 func (r *Replica) failVoterChange() {
 	if r.change.active {
-		r.endVoterChange(Result{Error: NotLeaderOrFollower, Unknown: r.change.record != UnknownOffset, Reason: "the leader has stepped down"})
+		r.endVoterChange(Result{Error: NotLeaderOrFollower, Unknown: r.change.isWritten(), Reason: "the leader has stepped down"})
 	}
 }
 
@@ -228,8 +235,8 @@ func (r *Replica) answerVoterChange(result Result) {
 	}
 }
 
-// leaves reports whether the leader's own removal from the voter set is committed. The leader then resigns, and the
-// remaining voters elect a successor.
-func (r *Replica) leaves() bool {
+// isOwnRemovalCommitted reports whether the leader has left the voter set for good. It then resigns, and the remaining
+// voters elect a successor. Until then it leads without counting itself, since the others may lack the record.
+func (r *Replica) isOwnRemovalCommitted() bool {
 	return r.self < 0 && r.voterSet.Offset < r.hw
 }

@@ -15,7 +15,7 @@ const (
 
 // observerQueue holds the parked fetches of observers.
 type observerQueue struct {
-	parked []fetchRequest // oldest first
+	parked []parkedFetch // oldest first
 	// No fetch can be answered before due, while the log end and the high watermark are still these.
 	due     Ticks
 	end, hw Offset
@@ -24,7 +24,7 @@ type observerQueue struct {
 	turns int
 }
 
-func (q *observerQueue) park(f *fetchRequest) {
+func (q *observerQueue) park(f *parkedFetch) {
 	q.parked = append(q.parked, *f)
 	q.due = min(q.due, f.deadline)
 }
@@ -45,10 +45,11 @@ func (r *Replica) awaitsTurn(m *Message) bool {
 // hasTurn reports whether another observer may be answered in this tick.
 func (r *Replica) hasTurn() bool {
 	observers, turns := r.observerCount(), idleTurns
-	if r.hw < r.log.end || r.now < r.lead.committed+idleAfter {
+	if isBusy := r.hw < r.log.end || r.now < r.lead.committedAt+idleAfter; isBusy {
 		turns = busyTurns
 	}
-	return observers <= busyTurns || r.observers.turns < max(turns, (observers-1)/int(longestRound)+1)
+	turnsForRound := (observers-1)/int(longestRound) + 1 // the fewest that serve all within longestRound
+	return observers <= busyTurns || r.observers.turns < max(turns, turnsForRound)
 }
 
 // wakeObservers completes the fetches whose turn has come, and those that have waited as long as they allow.
@@ -59,17 +60,18 @@ func (r *Replica) wakeObservers() {
 	}
 	unchanged := q.end == r.log.end && q.hw == r.hw
 	if unchanged && r.now < q.due {
-		return
+		return // saves a pass over all observers in most steps
 	}
 	if !r.hasTurn() {
 		q.due = r.now + 1
 		return
 	}
-	q.due, q.end, q.hw = Never, r.log.end, r.hw
+	q.due = Never
+	q.end, q.hw = r.log.end, r.hw
 	kept := 0
 	for i := range q.parked {
 		f := &q.parked[i]
-		f.hasten(r)
+		r.hasten(f)
 		if r.now >= f.expires || r.now >= f.deadline && r.hasTurn() {
 			q.turns++
 			r.completeFetch(f)

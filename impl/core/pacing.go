@@ -1,8 +1,9 @@
 package core
 
-// These constants determine when a leader starts the next batch. If the voters are near, one batch is in flight at a
-// time, which minimizes flushes and messages. If they are distant, waiting would cost a round trip, so batches
-// start at short intervals.
+// This file advises the caller when to start the next batch (Busy). An append is safe at any time.
+//
+// If the voters are near, one batch is in flight at a time, which minimizes flushes and messages. If they are distant,
+// waiting would cost a round trip, so batches start at short intervals.
 
 const (
 	// batchesPerTrip is the number of batches per round trip. It leaves part of [MaxFetchWindow] free for jitter
@@ -27,7 +28,7 @@ func (r *Replica) Busy() bool {
 	case r.holdsWrites():
 		return true
 	case r.Distant():
-		return r.now < r.nextBatch() || len(r.clients.waiting)-r.clients.head >= maxUncommitted
+		return r.now < r.nextBatch() || r.clients.uncommitted() >= maxUncommitted
 	}
 	return r.hw < r.log.end || r.awaitsFetches()
 }
@@ -40,18 +41,41 @@ func (r *Replica) nextBatch() Ticks {
 // Stuck reports whether a leader has uncommitted records and has committed nothing for [Patience]. A stuck leader
 // may be partitioned from the other voters.
 func (r *Replica) Stuck() bool {
-	return r.role == Leader && r.hw < r.log.end && r.now >= r.lead.committed+Patience
+	return r.role == Leader && r.hw < r.log.end && r.now >= r.lead.committedAt+Patience
 }
 
+// awaitsFetches reports whether a batch of several records was committed in this tick, and a voter that had all earlier
+// records has not acknowledged it yet.
 func (r *Replica) awaitsFetches() bool {
 	l := &r.lead
-	if r.log.end <= l.batch+1 || r.now > l.committed {
+	hasSeveralRecords := r.log.end > l.batchBase+1
+	if !hasSeveralRecords || r.now > l.committedAt {
 		return false
 	}
 	for i := range l.voters {
-		if end := l.voters[i].end; end >= l.batch && end < r.log.end {
+		if end := l.voters[i].end; end >= l.batchBase && end < r.log.end {
 			return true
 		}
 	}
 	return false
+}
+
+// noteBatch records that a client batch was written at base.
+func (r *Replica) noteBatch(base Offset) {
+	l := &r.lead
+	if wasIdle := r.hw == base; wasIdle {
+		l.committedAt = r.now // the time without records does not count as stuck
+	}
+	l.batchBase, l.batchAt = base, r.now
+}
+
+// pacingWake returns when Busy may become false without an input, so that the caller asks again.
+func (r *Replica) pacingWake() Ticks {
+	switch {
+	case r.awaitsFetches():
+		return r.now + 1
+	case r.Distant() && r.now < r.nextBatch():
+		return r.nextBatch()
+	}
+	return Never
 }

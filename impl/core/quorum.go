@@ -1,5 +1,8 @@
 package core
 
+// The rules of majorities and votes, as pure functions. Any two majorities of one voter set share a voter, and every
+// guarantee of the protocol rests on that.
+
 // majority returns the smallest majority of n voters.
 func majority(n int) int { return n/2 + 1 }
 
@@ -93,13 +96,14 @@ func grant(q voteInputs) bool {
 		case q.voted.ID != NoReplica:
 			// The same candidate may retry, because the response may have been lost.
 			return q.voted.matches(q.candidate)
-		case q.leader != NoReplica:
+		case q.leader != NoReplica: // the epoch is decided
 			return false
 		}
 		return q.upToDate
 	case Follower:
+		// A follower whose leader has answered a fetch defends that leader.
 		return q.preVote && q.upToDate && !q.fetched
-	case Candidate, Resigned:
+	case Candidate, Resigned: // its vote in this epoch was for itself
 		return q.preVote && q.upToDate
 	}
 	return false
@@ -115,7 +119,9 @@ func endQuorumDelay(preferred []ReplicaKey, self ReplicaKey, max Ticks) Ticks {
 		if p == 0 {
 			return 0
 		}
-		return min(max, (max>>min(len(preferred)-1, 62))<<min(p-1, 32))
+		// The delay doubles from one successor to the next, and would reach max after the last. The shifts must not overflow.
+		shortest := max >> min(len(preferred)-1, 62)
+		return min(max, shortest<<min(p-1, 32))
 	}
 	return max
 }

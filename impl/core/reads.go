@@ -12,6 +12,11 @@ import (
 //
 // Reads that wait share a round. Nearby, one round at a time costs least. Over a distance rounds overlap, and a response
 // confirms all that began before its request was sent.
+//
+// Invariants:
+//
+//   - A read joins only a round that begins after its arrival, and no round begins before the high watermark is known.
+//   - A round is served only after a majority has confirmed it. So no later leader had committed anything when it began.
 
 const (
 	// roundsPerTrip is the number of evenly spaced rounds in the least time that one takes. It leaves half of
@@ -21,10 +26,11 @@ const (
 	maxRounds = 16
 )
 
+// readState holds the reads that this leader has not completed. The clients of pending add up to len(serving).
 type readState struct {
 	round   int64       // number of the latest round; never reset within a process
 	pending []readRound // oldest first
-	offset  Offset      // high watermark when the oldest round became that
+	offset  Offset      // the result of the oldest round: the high watermark when it became the oldest
 	serving []ClientID  // clients of the pending rounds, in order
 	waiting []ClientID  // clients waiting for the next round
 }
@@ -56,7 +62,8 @@ func (r *Replica) serveReads() {
 		case rs.active() && r.confirmations() >= majority(len(r.voters)):
 			r.serveRead()
 		case r.cfg.ReturnReads && rs.active() && !r.reachesMajority(rs.pending[0].began):
-			r.returnReads(BrokerNotAvailable) // the rounds go on, and end this once the voters can be reached
+			// The clients can try another way. The rounds stay pending, so that a later success ends this state.
+			r.returnReads(BrokerNotAvailable)
 			return
 		case r.nextRound() <= r.now && r.hw != UnknownOffset:
 			r.startRead()
@@ -96,7 +103,8 @@ func (r *Replica) startRead() {
 		rs.offset = r.hw
 	}
 	rs.pending = append(rs.pending, readRound{began: r.now, clients: len(rs.waiting)})
-	rs.serving, rs.waiting = append(rs.serving, rs.waiting...), rs.waiting[:0]
+	rs.serving = append(rs.serving, rs.waiting...)
+	rs.waiting = rs.waiting[:0]
 	if r.self >= 0 {
 		r.lead.voters[r.self].confirmed = rs.round
 	}
@@ -118,9 +126,6 @@ func (r *Replica) mayAskAgain(p *peer) bool {
 
 // confirmRead counts a voter's response for the rounds that began before the request was sent.
 func (r *Replica) confirmRead(p *peer) {
-	if p.voter < 0 {
-		return // the peer is no longer a voter
-	}
 	v := &r.lead.voters[p.voter]
 	v.confirmed = max(v.confirmed, p.read)
 }

@@ -1,122 +1,90 @@
 package core
 
-import (
-	"errors"
-	"slices"
-)
-
 // Replica is one KRaft replica. It is not safe for concurrent use.
+//
+// These invariants hold at the end of every step, where assertInvariants checks them:
+//
+//   - The election state is the one that was last given to OpPersist. Otherwise a restart could vote twice in an epoch.
+//   - The log has no record of an epoch after the replica's own.
+//   - log.start <= log.flushed <= log.end.
+//   - hw <= highestHW <= log.end: a record that was once known to be committed is never dropped.
+//   - A Leader names itself as the leader, and a Follower names another replica.
+//   - Only a Leader keeps fetches, appends, reads or a voter change waiting.
 type Replica struct {
 	cfg Config
-	// The current voter set, the keys of its members, and this replica's index among them (-1 for an observer, or
-	// while it has a floor).
-	history  voterHistory
-	voterSet *VoterSet
-	voters   []ReplicaKey
-	self     int
 
-	now Ticks
-	out *Effects // effects of the current Step
-
+	// The election state. All but the role is stored, in the quorum-state file.
 	role   Role
 	epoch  Epoch
-	leader ReplicaID
-	voted  ReplicaKey
-	floor  Position
-	// durable and durableFloor mirror the quorum-state file. persist keeps them equal to (epoch, leader, voted) and
-	// floor at the end of every action.
+	leader ReplicaID  // of epoch, or NoReplica if it is unknown
+	voted  ReplicaKey // in epoch, or NoKey
+	floor  Position   // the zero value unless this replica has lost records (floor.go)
+	// durable and durableFloor mirror that file. See persist.
 	durable      Election
 	durableFloor Position
-	log          logState
-	flushTime    flushTime
-	// hw is the high watermark, or UnknownOffset, as on a new leader. hwFloor is the highest value that this
-	// process has ever known. The log must not be truncated below hwFloor.
-	hw, hwFloor Offset
-	// kept is the committed offset that earlier processes saved. loss is the part below it that a leader
-	// lacks.
-	kept Offset
-	loss *Loss
 
-	electionDeadline Ticks // used by Unattached, Prospective, Candidate and Resigned; Never for observers
-	nominee          nomineeState
+	// The log, and how much of it is committed.
+	log logState
+	// hw is the high watermark, below which all records are committed. It only rises, except that a new leader resets
+	// it to UnknownOffset. highestHW is the highest value that this process has known, and never falls.
+	hw, highestHW Offset
+	// savedCommit is the committed offset that earlier processes saved. It only guards against a leader that lacks
+	// committed records, which loss then describes (loss.go).
+	savedCommit Offset
+	loss        *Loss
+	receiving   receiving  // the snapshot that is being fetched
+	written     []Snapshot // snapshots that the state machine wrote, awaiting TakeSnapshot
+
+	// The voters. useVoters derives the other three fields from history, and orders the peers to match.
+	history  voterHistory
+	voterSet *VoterSet    // the last set of history
+	voters   []ReplicaKey // the keys of its members
+	self     int          // this replica's index in voters; -1 for an observer, or while it has a floor
+
+	// The replicas to which requests are sent. peers[i] is voters[i], and other replicas follow the voters.
+	peers         []peer
+	correlation   int32     // of the last request
+	earlierLeader ReplicaID // is also asked for the leader, until one is found (noteEarlierLeader)
+
+	// The state of each role. A transition to the role initializes it, and it is stale in other roles.
+	nominee          nomineeState // Prospective and Candidate
 	lead             leaderState
-	change           voterChange
 	follow           followerState
 	resigned         resignedState
-	suspicion        suspicion
-	persistedAt      Ticks // the time of the latest step with an OpPersist
-	earlyRetries     int   // see maxRetries
-	lostQuorum       bool  // its leadership has ended for lack of fetches, and it has not seen a leader with a majority since
+	electionDeadline Ticks // Unattached, Prospective, Candidate and Resigned; Never for an Unattached observer
 
-	parked    []fetchRequest // voters' fetches waiting for new data
-	observers observerQueue
-	pipelines []*pipeline
-	transfer  transfer
+	// What waits for a leader. It is not part of lead, because failWaiting must answer it after the leadership has ended.
 	clients   clientState
 	reads     readState
-	batch     [][]byte // records of the OpAppendData of this Step
-	flush     bool     // this Step wrote records and has not yet requested a flush
+	change    voterChange
+	transfer  transfer
+	parked    []parkedFetch // fetches of voters
+	observers observerQueue // fetches of observers
+	pipelines []*pipeline   // pipelined fetches
 
-	receiving receiving
-	received  bool       // this process has started to receive a snapshot
-	written   []Snapshot // snapshots that the state machine wrote, awaiting TakeSnapshot
+	// What only decides when this replica stands for election (failover.go).
+	suspicion    suspicion
+	earlyRetries int   // at most maxRetries
+	lostQuorum   bool  // its leadership has ended for lack of fetches, and it has not seen a leader with a majority since
+	persistedAt  Ticks // the time of the latest step with an OpPersist
+	flushTime    flushTime
+	rng          uint64
 
-	peers       []peer // the voters come first, in voter set order
-	correlation int32
-	rng         uint64
-	// earlierLeader is also asked for the leader, until one is found. See noteEarlierLeader.
-	earlierLeader ReplicaID
-
-	// completed is the response being handled, with the fields taken from its request.
+	// The current step.
+	now         Ticks
+	out         *Effects
+	stepRecords [][]byte // the records to which its OpAppendData effects point
+	needsFlush  bool     // it has written records as the leader, and has not yet requested a flush
+	// completed is the response being handled, with the fields taken from its request. It is here to save an allocation.
 	completed        Input
 	completedMessage Message
 
+	// Events (events.go), and the report of a failed assertion (assert.go).
 	recording recording
-	directory string // the directory id, formatted for events
+	received  bool   // this process has started to receive a snapshot, so events report the transfer
+	directory string // the directory id, formatted
 	memory    [remembered]memory
-	inputs    uint64
-}
-
-// New returns the replica of a starting process, from the state on its disk (QuorumState.initialize). It
-// fails if the configuration or the disk is invalid.
-func New(cfg Config, disk DiskState, now Ticks, out *Effects) (*Replica, error) {
-	cfg.defaults()
-	if err := cfg.check(); err != nil {
-		return nil, err
-	}
-	if err := errors.Join(disk.check(&cfg), disk.checkVoters()); err != nil {
-		return nil, err
-	}
-	out.reset()
-	r := &Replica{
-		cfg: cfg, now: now, out: out, rng: cfg.Seed,
-		leader: NoReplica, earlierLeader: NoReplica, voted: NoKey, hw: UnknownOffset, hwFloor: UnknownOffset,
-		kept: min(disk.Committed, disk.LogEnd), recording: noRecording, directory: cfg.Directory.String(),
-		log: logState{
-			start: disk.LogStart, end: disk.LogEnd, flushed: disk.LogEnd,
-			epochs: slices.Clone(disk.Epochs), snapshots: slices.Clone(disk.Snapshots),
-		},
-	}
-	if latest := r.log.latest(); latest != NoSnapshot {
-		r.hwFloor = latest.End // a snapshot is committed; later offsets must come from the leader
-	}
-	if !r.log.positionAt(r.log.end).Reaches(disk.Floor) {
-		r.floor = disk.Floor
-	}
-	r.history.static = &VoterSet{Offset: StaticVoters}
-	for _, key := range cfg.Voters {
-		r.history.static.Voters = append(r.history.static.Voters, Voter{Key: key})
-	}
-	for _, s := range disk.VoterSets {
-		r.history.add(s.Offset, s.Voters)
-	}
-	r.useVoters()
-	for _, id := range cfg.Bootstrap {
-		r.peer(id)
-	}
-	r.restart(disk)
-	r.poll()
-	return r, nil
+	inputs    uint64 // the number of inputs so far
 }
 
 // Step applies one input. It never blocks and reads no clock: its result is a function of the
@@ -125,14 +93,14 @@ func (r *Replica) Step(now Ticks, in *Input, out *Effects) {
 	r.now = max(r.now, now)
 	r.out = out
 	out.reset()
-	r.batch = r.batch[:0]
+	r.stepRecords = r.stepRecords[:0]
 	r.remember(in)
 	switch in.Kind {
 	case InputRequest:
 		r.handleRequest(in)
 	case InputResponse:
 		r.handleResponse(in)
-		r.completed, r.completedMessage = Input{}, Message{}
+		r.completed, r.completedMessage = Input{}, Message{} // releases the response's records
 	case InputRequestFailed:
 		r.requestFailed(in)
 	case InputDisconnected:
@@ -191,22 +159,23 @@ func (r *Replica) State() State {
 	return s
 }
 
-// poll handles expired timers, performs the leader's duties and sends requests.
+// poll ends every step. It takes the actions that need no input: those of expired timers, a leader's work, and requests.
+// Each part may enable a later one, but no earlier one, so a single pass leaves nothing due.
 func (r *Replica) poll() {
 	r.expireRequests()
 	for n := 0; r.expireRole(); n++ {
-		r.assert(n < 16, "endless role transitions within one step")
+		r.assert(n < maxTransitions, "endless role transitions within one step")
 	}
 	if r.role == Leader {
 		r.leaderWork()
-		if r.leaves() {
+		if r.isOwnRemovalCommitted() {
 			r.resign(actResign)
 		}
 	}
 	if r.transfer.active {
 		r.advanceTransfer()
 	}
-	if r.role != Leader {
+	if r.role != Leader { // also if it has just resigned
 		r.failWaiting()
 	}
 	if len(r.written) > 0 {
@@ -214,55 +183,17 @@ func (r *Replica) poll() {
 	}
 	r.sendRequests()
 	r.out.Wake = r.nextWake()
+	r.assertInvariants()
 }
 
-// restart derives the initial role from the disk state. The order of the cases matters. Restart is the first event
-// of an incarnation.
-func (r *Replica) restart(disk DiskState) {
-	e := Election{Leader: NoReplica, Voted: NoKey}
-	if disk.HasElection {
-		e = disk.Election
-	}
-	if last := r.log.lastEpoch(); e.Epoch < last {
-		// An epoch is durable before any of its records, so the quorum-state file is stale or from another node.
-		e = Election{Epoch: last, Leader: NoReplica, Voted: NoKey}
-	}
-	r.epoch, r.leader, r.voted = e.Epoch, e.Leader, e.Voted
-	r.restartElectionTimer()
-	switch {
-	case r.leader != NoReplica && r.leader == r.cfg.ID:
-		// A restarted leader must not lead this epoch again, because it may have lost unflushed records
-		// (KAFKA-10527).
-		r.role = Resigned
-		r.resigned = resignedState{acked: make([]bool, len(r.voters))}
-		r.restartElectionTimerAlways()
-	case r.voted.ID != NoReplica && r.voted.matches(r.key()) && r.mayStand() && r.leader == NoReplica:
-		// A candidate that lost and then followed the winner does not resume its candidacy. It may hold records of
-		// this epoch, so its request would be rejected as invalid. Kafka checks only the vote (docs/divergence.md).
-		r.role = Candidate
-		r.nominee.start(r.voters, r.self)
-		r.nominee.retries = 1
-	case r.voted.ID != NoReplica && !r.cfg.PreVote:
-		r.role, r.leader = Unattached, NoReplica
-	case r.leader != NoReplica:
-		// The leader's address may be unknown until a response names it. Forgetting the leader instead would allow a
-		// second vote in this epoch, since a follower without Pre-Vote has dropped its first.
-		r.role = Follower
-		r.follow = followerState{deadline: r.now + r.cfg.FetchTimeout}
-	default:
-		r.role = Unattached
-	}
-	if len(r.voters) == 1 && r.self == 0 {
-		r.electionDeadline, r.follow.deadline = r.now, r.now // no other voter to wait for
-	}
-	r.durable.Epoch = -1 // rewrite an existing file: it may not be durable
-	r.recording.flushed, r.recording.voters = r.log.flushed, true
-	r.done(actRestart, nil)
-}
+// maxTransitions is far more than a step needs: an only voter takes four to get from Resigned to Leader.
+const maxTransitions = 16
 
-// persist emits OpPersist if the election state has changed, ahead of all later effects.
+// persist emits OpPersist if the election state has changed. The driver completes it before any later effect, so no
+// message or record depends on an epoch or a vote that a crash could undo.
 func (r *Replica) persist() {
-	if now := (Election{Epoch: r.epoch, Leader: r.leader, Voted: r.voted}); r.durable != now || r.durableFloor != r.floor {
+	now := r.election()
+	if r.durable != now || r.durableFloor != r.floor {
 		r.assert(r.epoch >= r.durable.Epoch, "the epoch decreased")
 		r.durable, r.durableFloor = now, r.floor
 		r.persistedAt = r.now
@@ -270,6 +201,10 @@ func (r *Replica) persist() {
 		o := r.op(OpPersist)
 		o.Election, o.Floor, o.Dynamic = r.durable, r.floor, r.voterSet.Dynamic()
 	}
+}
+
+func (r *Replica) election() Election {
+	return Election{Epoch: r.epoch, Leader: r.leader, Voted: r.voted}
 }
 
 // op appends an effect. The returned pointer is valid until the next call.
@@ -281,6 +216,7 @@ func (r *Replica) op(kind OpKind) *Op {
 	return o
 }
 
+// complete gives a client operation its result. Each operation gets exactly one.
 func (r *Replica) complete(client ClientID, result Result) {
 	o := r.op(OpComplete)
 	o.Client, o.Result = client, result
@@ -291,49 +227,4 @@ func (out *Effects) reset() {
 	out.Ops = out.Ops[:0]
 	out.Wake = Never
 	out.used = 0
-}
-
-func (c *Config) defaults() {
-	*c = c.WithTimes()
-	if c.MaxBatchRecords == 0 {
-		c.MaxBatchRecords = 10_000
-	}
-	if c.MaxBatchBytes == 0 {
-		c.MaxBatchBytes = 8 << 20
-	}
-	if c.MaxPendingAppends == 0 {
-		c.MaxPendingAppends = PendingAppends
-	}
-	if c.MaxFetchBytes == 0 {
-		c.MaxFetchBytes = 8 << 20
-	}
-	if c.MaxSnapshotBytes == 0 {
-		c.MaxSnapshotBytes = 8 << 20
-	}
-	c.FetchWindow = min(c.FetchWindow, MaxFetchWindow)
-	c.Voters, c.Bootstrap = slices.Clone(c.Voters), slices.Clone(c.Bootstrap)
-}
-
-func (c *Config) check() error {
-	if err := c.CheckTimes(); err != nil {
-		return err
-	}
-	if c.MaxBatchRecords < 0 || c.MaxBatchBytes < 0 || c.MaxPendingAppends < 0 ||
-		c.MaxFetchBytes < 0 || c.MaxSnapshotBytes < 0 {
-		return errors.New("core: a limit is negative")
-	}
-	if c.ID < NoReplica {
-		return errors.New("core: the replica id is negative")
-	}
-	for i, v := range c.Voters {
-		if v.ID < 0 {
-			return errors.New("core: the id of a voter is negative")
-		}
-		for _, w := range c.Voters[:i] {
-			if v.ID == w.ID {
-				return errors.New("core: two voters have the same id")
-			}
-		}
-	}
-	return nil
 }

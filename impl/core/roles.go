@@ -2,10 +2,23 @@ package core
 
 import "slices"
 
-// Role transitions (QuorumState.transitionTo...). They change memory only; finish makes the election
-// durable at the end of the action. Every one of them forgets the requests in flight, so that late
-// responses are ignored.
+// The role transitions (QuorumState.transitionTo...). A replica takes these by itself (timers.go):
+//
+//	Unattached, Follower ──► Prospective ──► Candidate ──► Leader ──► Resigned ──► Unattached, in the next epoch
+//	         ▲                 │    ▲            │
+//	         └─────────────────┘    └────────────┘
+//	          a pre-vote fails       an election times out
+//
+// Without Pre-Vote, there is no Prospective. Besides, a message with a later epoch makes any role Unattached, or a Follower
+// if it names the leader (learn).
+//
+// Invariants:
+//
+//   - The epoch never falls, and the leader of an epoch never changes once it is known.
+//   - A transition changes only memory. finish stores the election state at the end of the action, before any message.
+//   - Every transition forgets the requests in flight, so that their late responses are ignored.
 
+// nomineeState is one round of votes or pre-votes.
 type nomineeState struct {
 	votes []ballot // one for each voter
 	// stood is when the latest pre-vote began.
@@ -31,6 +44,7 @@ func (n *nomineeState) start(voters []ReplicaKey, self int) {
 	n.retriesEarly, n.hasRival = false, false
 }
 
+// followerState is a follower's view of its leader.
 type followerState struct {
 	deadline Ticks // the fetch timer
 	// fetched is set once the leader has answered a fetch in this epoch.
@@ -39,6 +53,7 @@ type followerState struct {
 	mayBeRemoved bool
 }
 
+// resignedState is the progress of a former leader's EndQuorumEpoch requests.
 type resignedState struct {
 	acked     []bool // voters that know that we resigned
 	preferred []ReplicaKey
@@ -52,7 +67,7 @@ func (r *Replica) toUnattached(epoch Epoch) {
 	switch r.role {
 	case Follower, Leader:
 		r.restartElectionTimer()
-	default: // keep the running election timer
+	default: // keep the running election timer, or a candidate that cannot win could delay this replica for ever
 	}
 	if !r.mayStand() {
 		r.electionDeadline = Never
@@ -66,7 +81,8 @@ func (r *Replica) toFollower(epoch Epoch, leader ReplicaID) {
 	r.assert(leader != r.cfg.ID, "became a Follower of itself")
 	r.assert(leader >= 0, "became a Follower without a leader")
 	r.assert(epoch >= r.epoch, "became a Follower in an older epoch")
-	r.assert(epoch > r.epoch || r.role != Leader && r.role != Follower && r.role != Resigned, "a Leader, Follower or Resigned replica became a Follower in the same epoch")
+	mayFindLeader := r.role == Unattached || r.role == Prospective || r.role == Candidate
+	r.assert(epoch > r.epoch || mayFindLeader, "a Leader, Follower or Resigned replica became a Follower in the same epoch")
 	r.assert(epoch > r.epoch || r.leader == NoReplica || r.leader == leader, "two leaders in one epoch")
 	r.noteDeposal()
 	if epoch > r.epoch || !r.cfg.PreVote {
@@ -80,34 +96,50 @@ func (r *Replica) toFollower(epoch Epoch, leader ReplicaID) {
 	r.role, r.epoch, r.leader = Follower, epoch, leader
 	r.follow = followerState{deadline: r.now + r.cfg.FetchTimeout + r.handicap()}
 	r.earlierLeader = NoReplica
-	r.peer(leader)
+	r.peer(leader) // the leader need not be a voter that this replica knows
 	r.resetConnections()
 }
 
-// learn is maybeTransition: it adopts the epoch and leader of a message. announced means that the leader
-// itself sent it. It returns false and does nothing if the message contradicts the replica's state: it
-// names a second leader of an epoch, or wrongly names this replica. Kafka stops in that case, but a peer
-// must not be able to stop a replica.
-func (r *Replica) learn(epoch Epoch, leader ReplicaID, announced bool) bool {
+// source is the sender of a message that names a leader.
+type source bool
+
+const (
+	fromLeader source = true // that leader itself, in a request
+	fromPeer   source = false
+)
+
+// learn adopts the epoch and leader of a message (KafkaRaftClient.maybeTransition). It returns false and does nothing if
+// the message contradicts the replica's state. Kafka stops in that case, but a peer must not be able to stop a replica.
+func (r *Replica) learn(epoch Epoch, leader ReplicaID, from source) bool {
+	if r.contradicts(epoch, leader) {
+		return false
+	}
 	switch {
-	case leader < NoReplica:
-		return false
-	case leader != NoReplica && leader == r.cfg.ID && (epoch != r.epoch || r.leader != leader):
-		return false
-	case epoch == r.epoch && leader != NoReplica && r.leader != NoReplica && leader != r.leader:
-		return false
 	case epoch > r.epoch && leader != NoReplica:
 		r.toFollower(epoch, leader)
 	case epoch > r.epoch:
 		r.toUnattached(epoch)
-	case epoch == r.epoch && leader != NoReplica && r.leader == NoReplica:
+	case epoch < r.epoch || leader == NoReplica: // nothing new
+	case r.leader == NoReplica:
 		r.toFollower(epoch, leader)
-	case epoch == r.epoch && leader != NoReplica && announced && (r.role == Unattached || r.role == Prospective):
-		// A leader that had timed out or was unreachable has responded directly. Responses that merely name the
+	case from == fromLeader && (r.role == Unattached || r.role == Prospective):
+		// A leader that had timed out or was unreachable has announced itself. Responses that merely name the
 		// leader must not end a pre-vote round.
 		r.toFollower(epoch, leader)
 	}
 	return true
+}
+
+// contradicts reports whether a message names an invalid leader, a second leader of this epoch, or this replica as the
+// leader of an epoch that it has not won.
+func (r *Replica) contradicts(epoch Epoch, leader ReplicaID) bool {
+	switch {
+	case leader < 0:
+		return leader != NoReplica
+	case leader == r.cfg.ID:
+		return epoch != r.epoch || r.leader != leader
+	}
+	return epoch == r.epoch && r.leader != NoReplica && r.leader != leader
 }
 
 // becomeProspective starts a pre-vote (KIP-996). The epoch, leader and vote do not change, so nothing is persisted.
@@ -135,6 +167,7 @@ func (r *Replica) abandonPreVote() {
 		}
 		r.follow.mayBeRemoved = gone && r.self >= 0 && r.voterSet.Dynamic()
 	} else {
+		// After a mere timeout, the timer stays expired, and the next pre-vote begins at once.
 		if tally(r.nominee.votes) == lost || gone {
 			r.restartElectionTimer()
 		}
@@ -144,7 +177,7 @@ func (r *Replica) abandonPreVote() {
 	r.done(actAbandonPreVote, nil)
 }
 
-// losePreVote ends a pre-vote that was rejected or has timed out.
+// losePreVote ends a pre-vote that was rejected or has timed out. An early retry keeps its time (failover rule 17).
 func (r *Replica) losePreVote() {
 	if r.nominee.retriesEarly {
 		r.standAt(max(r.electionDeadline, r.now+1))
@@ -169,7 +202,8 @@ func (r *Replica) becomeCandidate() {
 	r.assert(r.mayStand(), "an observer became a Candidate")
 	r.assert(r.role != Leader, "a Leader became a Candidate")
 	r.assert(r.cfg.PreVote == (r.role == Prospective), "a Candidate must have been Prospective if and only if Pre-Vote is enabled")
-	r.assert(r.role != Prospective || tally(r.nominee.votes) == won || r.nominee.oldPeer, "became a Candidate without a majority of pre-votes")
+	passedPreVote := tally(r.nominee.votes) == won || r.nominee.oldPeer
+	r.assert(r.role != Prospective || passedPreVote, "became a Candidate without a majority of pre-votes")
 	if r.role == Candidate {
 		r.nominee.retries++
 	} else {
@@ -219,103 +253,4 @@ func (r *Replica) leaveResigned() {
 	r.assert(r.role == Resigned, "left the Resigned role without being Resigned")
 	r.toUnattached(r.epoch + 1)
 	r.done(actLeaveResigned, nil)
-}
-
-// expireRole performs the role transition that is due, and reports whether there was one.
-func (r *Replica) expireRole() bool {
-	if r.epoch >= MaxEpoch {
-		r.postpone()
-	}
-	switch r.role {
-	case Unattached:
-		if r.now < r.electionDeadline {
-			return false
-		}
-		r.stand()
-	case Prospective:
-		switch result := tally(r.nominee.votes); {
-		case result == won && r.now < min(r.awaitsLeaderUntil(), r.electionDeadline):
-			return false
-		case result == won, r.nominee.oldPeer:
-			r.becomeCandidate()
-		case result == lost || r.now >= r.electionDeadline:
-			r.losePreVote()
-		default:
-			return false
-		}
-	case Candidate:
-		return r.expireCandidate()
-	case Follower:
-		if !r.mayStand() || r.now < r.follow.deadline || r.receiving.verifying {
-			return false
-		}
-		r.stand()
-	case Leader:
-		if r.now < r.LeadsUntil() {
-			return false
-		}
-		r.lostQuorum = true
-		r.resign(actCheckQuorumResign)
-	case Resigned:
-		if r.now < r.electionDeadline {
-			return false
-		}
-		if !r.mayStand() || r.cfg.PreVote {
-			r.leaveResigned()
-		} else {
-			r.becomeCandidate()
-		}
-	}
-	return true
-}
-
-// postpone defers the timers that would start an epoch after MaxEpoch. In MaxEpoch, a replica can follow, lead and
-// resign, but cannot start an election.
-func (r *Replica) postpone() {
-	later := r.now + r.cfg.ElectionTimeout
-	switch {
-	case r.role == Follower && r.mayStand() && r.now >= r.follow.deadline:
-		r.follow.deadline = later
-	case r.role == Candidate && r.nominee.backingOff && r.now >= r.nominee.backoffUntil:
-		r.nominee.backoffUntil = later
-	case r.role != Follower && r.role != Leader && r.now >= r.electionDeadline:
-		r.electionDeadline = later
-	}
-}
-
-// stand starts an election.
-func (r *Replica) stand() {
-	if r.cfg.PreVote {
-		r.becomeProspective()
-	} else {
-		r.becomeCandidate()
-	}
-}
-
-func (r *Replica) expireCandidate() bool {
-	n := &r.nominee
-	result := tally(n.votes)
-	switch {
-	case result == won:
-		r.becomeLeader()
-		return true
-	case r.cfg.PreVote:
-		// A candidate that has lost waits until its election timer expires.
-		if r.now < r.electionDeadline {
-			return false
-		}
-		r.becomeProspective()
-		return true
-	case n.backingOff:
-		if r.now < n.backoffUntil {
-			return false
-		}
-		r.becomeCandidate()
-		return true
-	case result == lost || r.now >= r.electionDeadline:
-		n.backingOff = true
-		n.backoffUntil = r.now + r.electionBackoff()
-		return true
-	}
-	return false
 }

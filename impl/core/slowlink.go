@@ -18,17 +18,14 @@ func (r *Replica) responseArriving(in *Input) {
 		return
 	}
 	p.deadline = r.now + r.cfg.RequestTimeout
-	if r.role == Follower && p.id == r.leader && r.suspicion.sign != endedEpoch {
-		r.follow.deadline = r.now + r.cfg.FetchTimeout
+	if r.follows(p) && r.suspicion.sign != endedEpoch {
+		r.restartFetchTimer()
 	}
 }
 
 // noteReceiving counts a voter for check-quorum that has answered BeginQuorumEpoch and cannot
 // fetch yet, because the last response to it, of the given size, may still be in transit.
 func (r *Replica) noteReceiving(voter int, bytes int64) {
-	if voter < 0 {
-		return
-	}
 	bytes = max(bytes, r.unackedBytes(r.voters[voter]))
 	if v := &r.lead.voters[voter]; v.hasFetch && r.now < v.lastFetch+TransitTime(bytes) {
 		r.noteQuorum(voter)

@@ -2,6 +2,15 @@ package core
 
 import "github.com/quorate/quorate/traces/event"
 
+// A follower whose position is below its leader's log gets a snapshot instead of records (KIP-630). It fetches the snapshot in
+// chunks (receive), has the driver verify it, and then replaces its whole log by it (installSnapshot).
+//
+// Invariants:
+//
+//   - All bytes of a transfer come from one leader, in order.
+//   - The log is unchanged until the install, so a transfer can be abandoned at any point.
+//   - Only a verified snapshot is installed, and only one that ends above every record known to be committed.
+
 // receiving is a snapshot transfer from the leader of one epoch. Another replica's snapshot with the same id may
 // have different bytes, and a leader that loses its disk stops leading. Within the epoch, a transfer resumes across
 // role changes.
@@ -18,14 +27,15 @@ type receiving struct {
 // committed offset, and the log lacks its last record. The log may be longer than the snapshot and even end in a
 // later epoch, a case that is fatal in Kafka (docs/divergence.md).
 func (r *Replica) wants(id SnapshotID) bool {
-	return id.End > max(r.hwFloor, 0) && id.Epoch > 0 && id.Epoch <= r.epoch && !r.log.contains(id)
+	isValid := id.End > 0 && id.Epoch > 0 && id.Epoch <= r.epoch
+	return isValid && id.End > r.highestHW && !r.log.contains(id)
 }
 
 // receive starts the transfer of a snapshot that a Fetch response named.
 func (r *Replica) receive(id SnapshotID) {
 	s := &r.receiving
 	if s.id == id && s.epoch == r.epoch {
-		return
+		return // the transfer resumes
 	}
 	r.abandon()
 	*s = receiving{id: id, epoch: r.epoch, transfer: s.transfer + 1}
@@ -57,7 +67,7 @@ func (r *Replica) sendFetchSnapshot(p *peer) {
 func (r *Replica) handleFetchSnapshotResponse(in *Input, p *peer) {
 	m, s := in.Message, &r.receiving
 	// A change of role forgets the request, and nothing else ends a transfer while one is in flight.
-	r.assert(r.role == Follower && r.leader == p.id, "awaited a chunk from a replica that is not the leader")
+	r.assert(r.follows(p), "awaited a chunk from a replica that is not the leader")
 	r.assert(s.id != NoSnapshot, "awaited a chunk without a transfer")
 	r.assert(!s.verifying, "a chunk arrived while the snapshot was being verified")
 	r.assert(r.log.settled(), "requested a snapshot while the log was not durable")
@@ -65,18 +75,18 @@ func (r *Replica) handleFetchSnapshotResponse(in *Input, p *peer) {
 	length := int64(len(m.Chunk))
 	switch {
 	case m.Error == SnapshotNotFound, m.Error == PositionOutOfRange, m.SnapshotID.End < 0, m.SnapshotID.Epoch < 0:
-		// The leader has a newer snapshot. Fetch again to learn its id.
+		// The leader has deleted the snapshot, which Kafka also reports by a negative id. Fetch again to learn of a newer one.
 		r.abandon()
-	case m.SnapshotID != s.id, m.Position != s.position, m.Size <= 0, s.size != 0 && m.Size != s.size,
-		length > m.Size-m.Position:
+	case !s.continuesWith(m):
 		r.abandon()
 		r.backOff(r.peer(p.id))
-	case length == 0:
+	case length == 0: // no progress, so an immediate retry could spin
 		r.backOff(r.peer(p.id))
 	default:
 		s.size = m.Size
 		o := r.op(OpReceiveSnapshot)
-		o.SnapshotID, o.Epoch, o.Position, o.Raw = s.id, s.epoch, s.position, m.Chunk
+		o.SnapshotID, o.Epoch = s.id, s.epoch
+		o.Position, o.Raw = s.position, m.Chunk
 		s.position += length
 		if s.position == s.size {
 			s.verifying = true
@@ -84,9 +94,15 @@ func (r *Replica) handleFetchSnapshotResponse(in *Input, p *peer) {
 			o.SnapshotID, o.Size, o.Transfer = s.id, s.size, s.transfer
 		}
 	}
-	r.follow.fetched, r.suspicion = true, suspicion{}
-	r.follow.deadline = r.now + r.cfg.FetchTimeout
+	r.leaderResponded()
 	r.done(actHandleFetchSnapshotResponse, in)
+}
+
+// continuesWith reports whether a response has the next chunk of this transfer.
+func (s *receiving) continuesWith(m *Message) bool {
+	isNext := m.SnapshotID == s.id && m.Position == s.position
+	hasSameSize := m.Size > 0 && (s.size == 0 || m.Size == s.size)
+	return isNext && hasSameSize && int64(len(m.Chunk)) <= m.Size-m.Position
 }
 
 // snapshotVerified ends a transfer by installing the snapshot, or by discarding it if it is invalid. The fetch
@@ -98,7 +114,7 @@ func (r *Replica) snapshotVerified(in *Input) {
 	}
 	s.verifying = false
 	if r.role == Follower {
-		r.follow.deadline = r.now + r.cfg.FetchTimeout
+		r.restartFetchTimer()
 	}
 	if in.Error != None || r.role != Follower {
 		r.abandon()
@@ -116,13 +132,13 @@ func (r *Replica) installSnapshot(voters []Voter) {
 	s := r.receiving
 	r.assert(s.epoch == r.epoch, "installed a snapshot from the leader of a different epoch")
 	r.assert(s.id.Epoch <= r.durable.Epoch, "installed a snapshot before its epoch was durable")
-	r.assert(s.id.End > r.hwFloor, "installed a snapshot below the high watermark")
+	r.assert(s.id.End > r.highestHW, "installed a snapshot below the high watermark")
 	r.assert(!r.log.contains(s.id), "installed a snapshot that the log already contains")
 	r.assert(voters == nil || checkVoters(voters) == "", "installed a snapshot with an invalid voter set")
 	r.assert(r.log.settled(), "installed a snapshot while the log was not durable")
 	r.receiving = receiving{transfer: s.transfer}
 	r.log.reset(Snapshot{ID: s.id, Size: s.size})
-	r.hw, r.hwFloor = s.id.End, s.id.End
+	r.hw, r.highestHW = s.id.End, s.id.End
 	r.op(OpInstallSnapshot).SnapshotID = s.id
 	r.recordReset(s.id)
 	r.history.sets = nil

@@ -1,5 +1,8 @@
 package core
 
+// The leader's side of a snapshot transfer (KIP-630). It keeps no state for one: each request names the snapshot and the position.
+// A request acknowledges no records, so it never raises the high watermark.
+
 // handleFetchSnapshotRequest returns a chunk of a snapshot, or an error. Its only effect is to count the
 // voter for check-quorum. (KafkaRaftClient.handleFetchSnapshotRequest)
 func (r *Replica) handleFetchSnapshotRequest(in *Input) {

@@ -9,6 +9,11 @@ import (
 // Snapshots (KIP-630). The state machine takes a snapshot at a committed offset, and the log start may then advance
 // to the end of that snapshot. This file has the local actions. The transfer is in snapshot_leader.go and
 // snapshot_follower.go.
+//
+// Invariants:
+//
+//   - A stored snapshot covers only records that are committed and flushed, and ends at a record of the log or at its start.
+//   - A log that does not start at 0 starts at the end of a stored snapshot. So every committed record is in one of the two.
 
 // Reasons why a snapshot may not be taken.
 var (
@@ -57,9 +62,9 @@ func (r *Replica) takeSnapshots() {
 		switch err := r.MayTakeSnapshot(s.ID); {
 		case err == nil && s.Size > 0:
 			r.takeSnapshot(s)
-		case err == ErrSnapshotUncommitted && s.ID.End <= r.hwFloor:
+		case err == ErrSnapshotUncommitted && s.ID.End <= r.highestHW:
 			kept = append(kept, s)
-		case !r.log.holds(s.ID):
+		case !r.log.holds(s.ID): // it can never be taken, and its file is not that of a stored snapshot
 			r.op(OpDeleteSnapshot).SnapshotID = s.ID
 		}
 	}
@@ -81,7 +86,7 @@ func (r *Replica) advanceLogStart(in *Input) {
 	if !l.holds(id) || id.End <= l.start {
 		return
 	}
-	r.assert(id.End <= r.hwFloor, "the log start passed the high watermark")
+	r.assert(id.End <= r.highestHW, "the log start passed the high watermark")
 	r.assert(id.End <= l.flushed, "the log start passed the flushed offset")
 	l.advanceStart(id)
 	r.history.forget(id.End)
@@ -146,7 +151,9 @@ func (l *logState) belowLog(offset Offset, epoch Epoch) bool {
 		return false
 	}
 	first := l.snapshots[0].ID
-	return offset == 0 || offset < l.start || offset == l.start && epoch != first.Epoch || epoch < first.Epoch
+	isBeforeStart := offset < l.start || epoch < first.Epoch
+	differsAtStart := offset == l.start && epoch != first.Epoch
+	return offset == 0 || isBeforeStart || differsAtStart
 }
 
 // advanceStart drops the log below a stored snapshot, and moves the start of the first remaining epoch to the new
@@ -169,8 +176,10 @@ func (l *logState) advanceStart(id SnapshotID) {
 
 // reset makes the log empty at the end of a snapshot. Flushes in progress do not apply to it.
 func (l *logState) reset(s Snapshot) {
-	l.start, l.end, l.flushed = s.ID.End, s.ID.End, s.ID.End
+	l.start, l.end = s.ID.End, s.ID.End
+	l.flushed = s.ID.End
 	l.epochs = l.epochs[:0]
 	l.snapshots = append(l.snapshots[:0], s)
-	l.truncating, l.truncFlush = false, l.lastFlush+1
+	l.truncating = false
+	l.truncFlush = l.lastFlush + 1 // makes flushed ignore all flushes so far
 }

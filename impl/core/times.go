@@ -39,12 +39,14 @@ func (c Config) CheckTimes() error {
 		value Ticks
 	}{{"FetchTimeout", c.FetchTimeout}, {"RequestTimeout", c.RequestTimeout}} {
 		ms := func(t Ticks) string { return strconv.FormatInt(int64(t), 10) }
-		switch most := t.value - (t.value+9)/10; {
+		margin := (t.value + 9) / 10 // rounded up
+		switch most := t.value - margin; {
 		case most == 0:
 			return errors.New("core: " + t.name + " is 1 ms, which is no longer than the shortest fetch wait: want at least 2")
 		case c.MaxFetchWait > most:
-			return errors.New("core: MaxFetchWait is " + ms(c.MaxFetchWait) + " and " + t.name + " " + ms(t.value) + " (ms): followers would abandon " +
-				"a healthy leader that holds a fetch that long. Set MaxFetchWait to at most " + ms(most) + ", or to 0 for a suitable default")
+			return errors.New("core: MaxFetchWait is " + ms(c.MaxFetchWait) + " and " + t.name + " " + ms(t.value) + " (ms): " +
+				"followers would abandon a healthy leader that holds a fetch that long. " +
+				"Set MaxFetchWait to at most " + ms(most) + ", or to 0 for a suitable default")
 		}
 	}
 	return nil

@@ -12,6 +12,7 @@ type transfer struct {
 	deadline Ticks
 }
 
+// transferLeadership starts a transfer, or refuses it.
 func (r *Replica) transferLeadership(in *Input) {
 	switch _, voter := r.voterSet.Find(in.Peer); {
 	case r.role != Leader:
@@ -24,27 +25,33 @@ func (r *Replica) transferLeadership(in *Input) {
 		r.complete(in.Client, Result{Error: RequestTimedOut, Reason: "another transfer is in progress"})
 	default:
 		r.transfer = transfer{active: true, client: in.Client, to: in.Peer, deadline: r.now + r.cfg.RequestTimeout}
+		// The chosen voter must answer a new BeginQuorumEpoch, which shows that an EndQuorumEpoch will reach it too.
 		for i := range r.lead.voters {
 			r.lead.voters[i].answered = false
-			r.lead.voters[i].beginDue = r.lead.voters[i].beginDue || r.voters[i].ID == in.Peer
 		}
+		r.lead.voters[r.voterSet.index(in.Peer)].beginDue = true
 	}
 }
 
-// advanceTransfer resigns once the chosen voter has responded and has the whole log, and the whole log is
-// committed.
+// canTakeOver reports whether a voter is reachable and can win, and no client would lose the result of an append.
+func (r *Replica) canTakeOver(v *voterState) bool {
+	return v.answered && v.end == r.log.end && r.hw == r.log.end
+}
+
+// advanceTransfer resigns once the chosen voter can take over, or gives up at the deadline.
 func (r *Replica) advanceTransfer() {
-	t, l := r.transfer, &r.lead
-	i := r.voterSet.index(t.to)
+	t := r.transfer
+	i := r.voterSet.index(t.to) // -1 if it was removed meanwhile
 	switch {
 	case r.role != Leader:
 		r.complete(t.client, Result{Error: NotLeaderOrFollower, Reason: "the leader has stepped down"})
-	case i >= 0 && l.voters[i].answered && l.voters[i].end == r.log.end && r.hw == r.log.end:
+	case i >= 0 && r.canTakeOver(&r.lead.voters[i]):
 		r.resign(actResign)
 		r.resigned.preferred, r.resigned.transfers = []ReplicaKey{r.voters[i]}, true
 		r.complete(t.client, Result{})
 	case r.now >= t.deadline:
-		r.complete(t.client, Result{Error: RequestTimedOut, Reason: "the chosen voter is unreachable or has not caught up, so the leader is unchanged"})
+		reason := "the chosen voter is unreachable or has not caught up, so the leader is unchanged"
+		r.complete(t.client, Result{Error: RequestTimedOut, Reason: reason})
 	default:
 		return
 	}

@@ -7,6 +7,9 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
+// The upgrade from a static to a dynamic quorum (KIP-853). The new set has the same members, so majorities do not change. It
+// binds each voter to the disk from which that voter has fetched in this epoch, so every voter must have done so.
+
 // upgradeKRaftVersion makes a static quorum dynamic: it appends kraft.version 1 and the configured
 // voters, each with the directory id from its fetches. The client is completed when that batch
 // commits. (LeaderState.maybeAppendUpgradedKRaftVersion)
@@ -17,11 +20,14 @@ func (r *Replica) upgradeKRaftVersion(in *Input) {
 		return
 	}
 	base := r.log.end
-	r.change = voterChange{active: true, client: in.Client, record: base + 1, deadline: r.now + r.cfg.RequestTimeout}
-	r.grow(base + 2)
+	votersAt := base + 1 // after the KRaftVersion record
+	r.change = voterChange{active: true, client: in.Client, record: votersAt, deadline: r.now + r.cfg.RequestTimeout}
+	r.grow(votersAt + 1)
 	o := r.op(OpAppendVoters)
-	o.Base, o.End, o.Epoch, o.VoterSet, o.Dynamic = base, r.log.end, r.epoch, set, true
-	r.history.add(base+1, set)
+	o.Base, o.End, o.Epoch = base, r.log.end, r.epoch
+	o.VoterSet = set
+	o.Dynamic = true // makes the driver write the KRaftVersion record
+	r.history.add(votersAt, set)
 	r.recordAppend(base, r.epoch, event.KRaftVersion, 1)
 	r.recordVoters(base, r.epoch, r.history.last())
 	r.takeEffect()
@@ -36,7 +42,7 @@ func (r *Replica) upgradedVoters(described []Voter) ([]Voter, Result) {
 		return nil, Result{Error: NotLeaderOrFollower, Reason: "only the leader can upgrade kraft.version"}
 	case r.hw == UnknownOffset:
 		return nil, Result{Error: RequestTimedOut, Reason: "the leader has not committed a record of its epoch yet"}
-	case r.history.at(r.hw).Dynamic():
+	case r.history.at(r.hw).Dynamic(): // an upgrade is committed, so this one succeeds without a record
 		return nil, Result{}
 	case r.voterSet.Dynamic():
 		return nil, Result{Error: RequestTimedOut, Unknown: true, Reason: "an earlier upgrade is not committed yet"}
@@ -51,7 +57,8 @@ func (r *Replica) upgradedVoters(described []Voter) ([]Voter, Result) {
 		voter := "voter " + strconv.Itoa(int(key.ID))
 		switch {
 		case i != r.self && r.lead.voters[i].end == UnknownOffset:
-			return nil, Result{Error: RequestTimedOut, Reason: voter + " has not fetched from this leader's log yet: try again when it has caught up"}
+			reason := voter + " has not fetched from this leader's log yet: try again when it has caught up"
+			return nil, Result{Error: RequestTimedOut, Reason: reason}
 		case key.Directory == DirectoryID{}:
 			return nil, Result{Error: InvalidRequest, Reason: voter + " has no directory id: restart it with one"}
 		case at < 0 || described[at].Info == "":

@@ -1,9 +1,7 @@
 package core
 
 import (
-	"errors"
 	"slices"
-	"strconv"
 
 	"github.com/quorate/quorate/traces/event"
 )
@@ -100,76 +98,6 @@ func checkVoters(voters []Voter) string {
 	return ""
 }
 
-// overlap reports whether two sets differ by at most one added or removed voter, which guarantees that their
-// majorities intersect. Kafka's VoterSet.hasOverlappingMajority also allows one addition together with one removal,
-// which breaks that guarantee (docs/findings.md).
-func overlap(a, b []Voter) bool {
-	return outsiders(a, b)+outsiders(b, a) <= 1
-}
-
-// outsiders returns the number of voters in a that are not in b.
-func outsiders(a, b []Voter) (n int) {
-	for _, v := range a {
-		if !slices.ContainsFunc(b, func(w Voter) bool { return v.Key == w.Key }) {
-			n++
-		}
-	}
-	return n
-}
-
-// voterHistory holds a log's voter sets in offset order (VoterSetHistory).
-type voterHistory struct {
-	static *VoterSet
-	sets   []*VoterSet
-}
-
-func (h *voterHistory) last() *VoterSet {
-	if n := len(h.sets); n > 0 {
-		return h.sets[n-1]
-	}
-	return h.static
-}
-
-// at returns the last voter set before an offset.
-func (h *voterHistory) at(end Offset) *VoterSet {
-	for _, s := range slices.Backward(h.sets) {
-		if s.Offset < end {
-			return s
-		}
-	}
-	return h.static
-}
-
-// mayFollow reports whether a set may be appended after the last one.
-func (h *voterHistory) mayFollow(voters []Voter) bool {
-	last := h.last()
-	return checkVoters(voters) == "" && (last.Offset < 0 || overlap(last.Voters, voters))
-}
-
-func (h *voterHistory) add(offset Offset, voters []Voter) {
-	h.sets = append(h.sets, &VoterSet{Offset: offset, Voters: slices.Clone(voters)})
-}
-
-// cut removes the sets at or after an offset, and reports whether there were any (truncateNewEntries).
-func (h *voterHistory) cut(to Offset) bool {
-	n := len(h.sets)
-	for n > 0 && h.sets[n-1].Offset >= to {
-		n--
-	}
-	if n == len(h.sets) {
-		return false
-	}
-	h.sets = slices.Clip(h.sets[:n])
-	return true
-}
-
-// forget drops the sets that a log starting at the offset no longer needs (truncateOldEntries).
-func (h *voterHistory) forget(start Offset) {
-	for len(h.sets) > 1 && h.sets[1].Offset < start {
-		h.sets = h.sets[1:]
-	}
-}
-
 // VoterSet returns the current voter set.
 func (r *Replica) VoterSet() *VoterSet { return r.voterSet }
 
@@ -226,16 +154,22 @@ func (r *Replica) mayStand() bool {
 	if r.hasFloor() {
 		return false
 	}
-	if r.self >= 0 || r.voterSet.Offset < r.hwFloor {
-		return r.self >= 0
+	if r.self >= 0 {
+		return true
 	}
+	if isCommitted := r.voterSet.Offset < r.highestHW; isCommitted {
+		return false
+	}
+	// Was it a member before the last change of members? Sets that only update an endpoint are skipped.
 	for _, s := range slices.Backward(r.history.sets) {
-		if outsiders(s.Voters, r.voterSet.Voters)+outsiders(r.voterSet.Voters, s.Voters) > 0 {
+		if differences(s.Voters, r.voterSet.Voters) > 0 {
 			return slices.ContainsFunc(s.Voters, func(v Voter) bool { return v.Key.matches(r.key()) })
 		}
 	}
 	return false
 }
+
+func (r *Replica) isOnlyVoter() bool { return len(r.voters) == 1 && r.self == 0 }
 
 // key returns this replica's key.
 func (r *Replica) key() ReplicaKey { return ReplicaKey{ID: r.cfg.ID, Directory: r.cfg.Directory} }
@@ -251,34 +185,16 @@ func (l *leaderState) reorder(r *Replica, before []ReplicaKey) {
 			}
 			continue
 		}
-		states[i].end = UnknownOffset
-		if i == r.self { // a leader that adds itself again has confirmed the pending reads
+		states[i].end = UnknownOffset // a new voter, which starts with its progress as an observer, if any
+		if i == r.self {              // a leader that adds itself again has confirmed the pending reads
 			states[i].confirmed = r.reads.round
 		}
 		if p := l.progressOf(key); p != nil {
-			states[i].end, states[i].lastFetch, states[i].hasFetch = p.End, p.LastFetch, true
+			states[i].end = p.End
+			states[i].hasFetch, states[i].lastFetch = true, p.LastFetch
 		}
 	}
 	l.voters = states
 	l.scratch = make([]Offset, len(states))
-	l.heartbeat = min(l.heartbeat, r.now+r.heartbeatPeriod())
-}
-
-// checkVoters refuses an impossible history of voter sets.
-func (d *DiskState) checkVoters() error {
-	for i, s := range d.VoterSets {
-		name := "core: the voter set at offset " + strconv.FormatInt(int64(s.Offset), 10)
-		switch {
-		case s.Offset < ZeroCheckpoint || s.Offset >= max(d.LogEnd, 0):
-			return errors.New(name + " is outside the log")
-		case i > 0 && s.Offset <= d.VoterSets[i-1].Offset:
-			return errors.New(name + " is out of order")
-		case i > 0 && d.VoterSets[i-1].Offset >= 0 && !overlap(d.VoterSets[i-1].Voters, s.Voters) && !slices.Contains(d.Recovered, s.Offset):
-			return errors.New(name + " differs from the previous set by more than one voter")
-		}
-		if reason := checkVoters(s.Voters); reason != "" {
-			return errors.New(name + ": " + reason)
-		}
-	}
-	return nil
+	l.heartbeat = min(l.heartbeat, r.now+r.heartbeatPeriod()) // an only voter had no use for this timer
 }

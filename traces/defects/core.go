@@ -40,7 +40,7 @@ var Core = slices.Concat(core, further, bootstraps)
 var core = []Defect{
 	// Commit.
 	{Name: "commit-old-epoch", Wrong: "the high watermark may cover no record of the leader's epoch", Edits: []Edit{
-		in("commit.go", "if hw <= l.epochStart || hw <= r.hw {", "if hw < l.epochStart || hw <= r.hw {"),
+		in("commit.go", "hw > l.epochStart", "hw >= l.epochStart"),
 		in("reads.go", "\tr.assert(r.hw > r.lead.epochStart, \"started a read before a record of the epoch was committed\")\n", ""),
 	}},
 	{Name: "commit-unflushed", Wrong: "a leader counts its unflushed records towards the high watermark", Edits: []Edit{
@@ -68,7 +68,7 @@ var core = []Defect{
 		in("commit.go", "Result{Error: NotLeaderOrFollower, Unknown: true, Offset: w.base}", "Result{Error: NotLeaderOrFollower}"),
 	}},
 	{Name: "no-leader-change", Wrong: "a new leader writes no LeaderChange record", Edits: []Edit{
-		in("leader.go", "\tif !l.changeWritten {\n\t\tr.appendLeaderChange()\n\t}\n", "\tl.changeWritten = true\n"),
+		in("leader.go", "\t\tr.appendLeaderChange()\n", "\t\tr.lead.changeWritten = true\n"),
 	}},
 
 	// Elections.
@@ -76,7 +76,7 @@ var core = []Defect{
 		in("replica.go", "r.durable != now ||", "r.durable.Epoch != now.Epoch || r.durable.Leader != now.Leader ||"),
 	}},
 	{Name: "vote-forgotten", Wrong: "a restart forgets the vote", Edits: []Edit{
-		in("replica.go", "r.epoch, r.leader, r.voted = e.Epoch, e.Leader, e.Voted", "r.epoch, r.leader, r.voted = e.Epoch, e.Leader, NoKey"),
+		in("restart.go", "r.epoch, r.leader, r.voted = e.Epoch, e.Leader, e.Voted", "r.epoch, r.leader, r.voted = e.Epoch, e.Leader, NoKey"),
 	}},
 	{Name: "vote-twice", Wrong: "a voter grants a second vote, to another candidate", Edits: []Edit{
 		in("quorum.go", "return q.voted.matches(q.candidate)", "return q.upToDate"),
@@ -94,7 +94,7 @@ var core = []Defect{
 		in("election.go", "tally(r.nominee.votes) != undecided || !r.log.settled() {", "tally(r.nominee.votes) != undecided {"),
 	}},
 	{Name: "leader-again", Wrong: "a leader that restarts leads the same epoch again", Edits: []Edit{
-		in("replica.go", "\t\tr.role = Resigned\n\t\tr.resigned = resignedState{acked: make([]bool, len(r.voters))}\n\t\tr.restartElectionTimerAlways()\n",
+		in("restart.go", "\t\tr.role = Resigned\n\t\tr.resigned = resignedState{acked: make([]bool, len(r.voters))}\n\t\tr.restartElectionTimerAlways()\n",
 			"\t\tr.role = Leader\n\t\tr.nominee.start(r.voters, r.self)\n\t\tr.lead.start(r)\n\t\tr.lead.changeWritten = true\n"),
 	}},
 	{Name: "pre-vote-is-vote", Wrong: "a pre-vote response counts as a vote", Edits: []Edit{
@@ -109,17 +109,18 @@ var core = []Defect{
 	}},
 	{Name: "truncate-one-more", Wrong: "a follower truncates one record too many", Edits: []Edit{
 		in("fetch_follower.go", "\t\t\tr.truncate(to)\n", "\t\t\tr.truncate(max(0, to-1))\n"),
-		in("fetch_follower.go", "\tr.assert(to >= r.hwFloor, \"truncation below the high watermark\")\n", ""),
+		in("fetch_follower.go", "\tr.assert(to >= r.highestHW, \"truncation below the high watermark\")\n", ""),
 	}},
 	{Name: "epoch-end", Wrong: "a leader returns the start offset of an epoch instead of its end offset", Edits: []Edit{
 		in("log.go", "return EpochEnd{Epoch: l.epochs[i-1].Epoch, End: l.epochs[i].Start}", "return EpochEnd{Epoch: l.epochs[i-1].Epoch, End: l.epochs[i-1].Start}"),
-		in("fetch_follower.go", "\tr.assert(to >= r.hwFloor, \"truncation below the high watermark\")\n", ""),
+		in("fetch_follower.go", "\tr.assert(to >= r.highestHW, \"truncation below the high watermark\")\n", ""),
 	}},
 	{Name: "no-divergence", Wrong: "a leader compares only end offsets, not epochs, to detect divergence", Edits: []Edit{
 		in("log.go", "end.Epoch != epoch || end.End < offset {", "end.End < offset {"),
 	}},
 	{Name: "fetch-unflushed", Wrong: "a follower fetches again before it has flushed", Edits: []Edit{
 		in("fetch_follower.go", "if !r.log.settled() || r.receiving.verifying || r.anyBusy() {", "if r.receiving.verifying || r.anyBusy() {"),
+		in("fetch_follower.go", "\tr.assert(r.log.settled(), \"fetched while the log was not durable\")\n", ""),
 		in("fetch_follower.go", "\tr.assert(m.Window > 0 || r.log.settled(), \"a fetch was in flight while the log was not durable\")\n", ""),
 	}},
 	{Name: "append-to-truncated", Wrong: "a follower appends before a truncation is durable", Edits: []Edit{
@@ -131,7 +132,7 @@ var core = []Defect{
 	{Name: "divergent-hw", Wrong: "a follower accepts the high watermark in a response that reports divergence", Edits: []Edit{
 		in("fetch_follower.go", "\t\tif to := r.log.truncationPoint(m.Diverging, m.InBatch); to >= 0 && to < r.log.end {\n",
 			"\t\tr.learnHighWatermark(min(r.log.end, m.HighWatermark))\n\t\tif to := r.log.truncationPoint(m.Diverging, m.InBatch); to >= 0 && to < r.log.end {\n"),
-		in("fetch_follower.go", "\tr.assert(to >= r.hwFloor, \"truncation below the high watermark\")\n", ""),
+		in("fetch_follower.go", "\tr.assert(to >= r.highestHW, \"truncation below the high watermark\")\n", ""),
 	}},
 
 	// Snapshots.
@@ -146,7 +147,7 @@ var core = []Defect{
 				"\tif r.log.belowLog(m.Offset, m.LastEpoch) {\n"),
 	}},
 	{Name: "installed-unknown", Wrong: "a replica that installs a snapshot does not advance its high watermark", Edits: []Edit{
-		in("snapshot_follower.go", "\tr.hw, r.hwFloor = s.id.End, s.id.End\n", ""),
+		in("snapshot_follower.go", "\tr.hw, r.highestHW = s.id.End, s.id.End\n", ""),
 	}},
 
 	// Reads.
@@ -167,6 +168,6 @@ var core = []Defect{
 
 	// Connections.
 	{Name: "late-response", Wrong: "a response is matched to a later request", Edits: []Edit{
-		in("requests.go", "p.busy && (p.correlation == in.Correlation ||", "p.busy && (true ||"),
+		in("responses.go", "if p.correlation == in.Correlation ||", "if true ||"),
 	}, Unsimulated: "the simulator drops late responses itself, but a real node may have one in its queue"},
 }

@@ -15,27 +15,27 @@ import (
 // walkFaults are mistakes with timers and voters that break no safety property in a short run. The walk of the core must show each.
 var walkFaults = []Defect{
 	{Name: "removed-leader-keeps-quorum", Wrong: "a removed leader counts itself for check-quorum (KAFKA-16531)", Edits: []Edit{
-		in("leader.go", "\tif r.self >= 0 {\n\t\tn = 1\n", "\tif true {\n\t\tn = 1\n"),
+		in("checkquorum.go", "\tif r.self >= 0 {\n\t\tn = 1\n", "\tif true {\n\t\tn = 1\n"),
 	}},
 	{Name: "replaced-disk-counts", Wrong: "a leader credits a voter with the fetches of its replaced disk", Edits: []Edit{
 		in("fetch_leader.go", "voterIndex(r.voters, m.From); i >= 0 {\n\t\tv := &r.lead.voters[i]\n",
 			"r.voterSet.index(m.From.ID); i >= 0 {\n\t\tv := &r.lead.voters[i]\n"),
 	}},
 	{Name: "removed-leader-stays", Wrong: "a leader keeps leading after its removal is committed", Edits: []Edit{
-		in("replica.go", "if r.leaves() {", "if false {"),
+		in("replica.go", "if r.isOwnRemovalCommitted() {", "if false {"),
 	}},
 	{Name: "diverging-fetch-keeps-quorum", Wrong: "a fetch that diverges counts for check-quorum", Edits: []Edit{
-		in("fetch_leader.go", "\t\tanswer.Diverging, answer.HighWatermark = d, r.hw\n",
-			"if i := voterIndex(r.voters, m.From); i >= 0 {\nr.noteQuorum(i)\n}\nanswer.Diverging, answer.HighWatermark = d, r.hw\n"),
+		in("fetch_leader.go", "\t\tanswer.Diverging = d\n",
+			"if i := voterIndex(r.voters, m.From); i >= 0 {\nr.noteQuorum(i)\n}\nanswer.Diverging = d\n"),
 	}},
 	{Name: "heartbeat-keeps-quorum", Wrong: "a response to BeginQuorumEpoch counts for check-quorum", Edits: []Edit{
-		in("leader.go", "\t\tr.expectFirstFetches()\n", "\t\tr.expectFirstFetches()\n\t\tr.noteQuorum(p.voter)\n"),
+		in("begin_end.go", "\t\tr.expectFirstFetches()\n", "\t\tr.expectFirstFetches()\n\t\tr.noteQuorum(p.voter)\n"),
 	}},
 	{Name: "vote-keeps-timer", Wrong: "a vote does not restart the voter's timer", Edits: []Edit{
 		in("election.go", "\t\tr.restartElectionTimer()\n", ""),
 	}},
 	{Name: "epoch-restarts-timer", Wrong: "every newer epoch restarts the election timer", Edits: []Edit{
-		in("roles.go", "\tdefault: // keep the running election timer\n", "\tdefault:\n\t\tr.restartElectionTimer()\n"),
+		in("roles.go", "\tdefault: // keep", "\tdefault:\n\t\tr.restartElectionTimer() // keep"),
 	}},
 	{Name: "follower-resumes-old-timer", Wrong: "a follower that becomes unattached resumes its former election timer", Edits: []Edit{
 		in("roles.go", "\tcase Follower, Leader:\n", "\tcase Leader:\n"),
@@ -44,10 +44,23 @@ var walkFaults = []Defect{
 		in("roles.go", "\tr.done(actBecomeCandidate, nil)\n", "\tr.electionDeadline = r.now + r.patience()\n\tr.done(actBecomeCandidate, nil)\n"),
 	}},
 	{Name: "chunk-keeps-timer", Wrong: "a chunk of a snapshot does not restart the fetch timer", Edits: []Edit{
-		in("snapshot_follower.go", "\tr.follow.deadline = r.now + r.cfg.FetchTimeout\n\tr.done(", "\tr.done("),
+		in("snapshot_follower.go", "\tr.leaderResponded()\n", "\tr.follow.fetched, r.suspicion = true, suspicion{}\n"),
 	}},
 	{Name: "peer-holds-removed-voter", Wrong: "a peer that names the leader restarts the timer of a removed voter", Edits: []Edit{
-		in("fetch_follower.go", "if !r.mayStand() {", "if true {"),
+		in("discovery.go", "if !r.mayStand() {", "if true {"),
+	}},
+	{Name: "rejection-postpones-timer", Wrong: "a voter that rejects a candidate postpones its own election", Edits: []Edit{
+		in("election.go", "\treturn yes\n", `if !yes && r.role == Unattached && r.mayStand() {
+				r.electionDeadline = r.now + 3*r.cfg.ElectionTimeout/4
+			}
+			return yes
+		`),
+	}},
+	{Name: "fetch-timer-does-not-wake", Wrong: "a follower sleeps through its fetch timeout", Edits: []Edit{
+		in("timers.go", "\t\treturn r.follow.deadline\n", "\t\treturn Never\n"),
+	}},
+	{Name: "check-quorum-does-not-wake", Wrong: "a leader sleeps through its check-quorum timeout", Edits: []Edit{
+		in("leader.go", "wake := r.LeadsUntil()", "wake := Never"),
 	}},
 }
 

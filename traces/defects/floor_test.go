@@ -36,8 +36,8 @@ var floorDefects = []Defect{
 		in("floor.go", "positionAt(r.log.flushed)", "positionAt(r.log.end)"),
 	}},
 	{Name: "floor-only-for-voters", Edits: []Edit{
-		in("replica.go", "\tr.history.static = &VoterSet{Offset: StaticVoters}\n",
-			"\tif sets := disk.VoterSets; len(sets) > 0 && !slices.ContainsFunc(sets[len(sets)-1].Voters, func(v Voter) bool { return v.Key.ID == cfg.ID }) {\n"+
+		in("restart.go", "\tr.history.static = &VoterSet{Offset: StaticVoters}\n",
+			"\tif sets := disk.VoterSets; len(sets) > 0 && !slices.ContainsFunc(sets[len(sets)-1].Voters, func(v Voter) bool { return v.Key.ID == r.cfg.ID }) {\n"+
 				"\t\tr.floor = Position{}\n\t}\n\tr.history.static = &VoterSet{Offset: StaticVoters}\n"),
 	}},
 	{Name: "floor-epoch-from-log", Edits: []Edit{
@@ -48,9 +48,9 @@ var floorDefects = []Defect{
 	}},
 	// A loss closes all connections, so no old response can arrive. Here it survives in memory that simulated nodes share.
 	{Name: "old-response-lowers-floor", Edits: []Edit{
-		in("fetch_follower.go", "\tif p.offset == Beyond {\n",
+		in("fetch_follower.go", "\tif p.offset == Beyond {",
 			"\tif old, ok := oldEnds.Load(r.key()); p.offset != Beyond {\n\t\toldEnds.Store(r.key(), p.offset)\n"+
-				"\t} else if ok {\n\t\tin.Message.Diverging.End = old.(Offset)\n\t}\n\tif p.offset == Beyond {\n"),
+				"\t} else if ok {\n\t\tin.Message.Diverging.End = old.(Offset)\n\t}\n\tif p.offset == Beyond {"),
 	}},
 	{Name: "never-asks-end", Edits: []Edit{
 		in("floor.go", "return r.role == Follower && r.floor ==", "return false && r.floor =="),

@@ -22,7 +22,7 @@ var publishedFaults = []Defect{
 	{Name: "read-before-own-commit", Wrong: "a new leader serves a read before it has committed a record (Ongaro 2014, 6.4)", Edits: []Edit{
 		in("reads.go", "r.nextRound() <= r.now && r.hw != UnknownOffset:", "r.nextRound() <= r.now:"),
 		in("reads.go", "\tr.assert(r.hw > r.lead.epochStart, \"started a read before a record of the epoch was committed\")\n", ""),
-		in("reads.go", "\t\trs.offset = r.hw\n", "\t\trs.offset = max(r.hw, r.hwFloor)\n"),
+		in("reads.go", "\t\trs.offset = r.hw\n", "\t\trs.offset = max(r.hw, r.highestHW)\n"),
 	}},
 	{Name: "leader-counts-unflushed", Wrong: "a leader counts its unflushed records (Ongaro 2014, 10.2.1)", Edits: []Edit{
 		in("commit.go", "\thw := majorityOffset(l.scratch)\n", "\tif r.self >= 0 {\n\t\tl.scratch[r.self] = r.log.end\n\t}\n\thw := majorityOffset(l.scratch)\n"),

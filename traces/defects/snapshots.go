@@ -10,11 +10,10 @@ var further = []Defect{
 		in("snapshots.go", "\tfor len(l.snapshots) > 0 && l.snapshots[0].ID.End < id.End {\n\t\tl.snapshots = l.snapshots[1:]\n\t}\n", ""),
 	}},
 	{Name: "start-serves-below", Wrong: "a leader serves a fetch below its log start", Edits: []Edit{
-		in("snapshots.go", "return offset == 0 || offset < l.start || offset == l.start && epoch != first.Epoch || epoch < first.Epoch",
-			"return offset == 0 || offset == l.start && epoch != first.Epoch || epoch < first.Epoch"),
+		in("snapshots.go", "offset < l.start || epoch < first.Epoch", "epoch < first.Epoch"),
 	}},
 	{Name: "start-uncommitted", Wrong: "a log may start at a snapshot that the replica does not have", Edits: []Edit{
-		in("snapshots.go", "\tif !l.holds(id) || id.End <= l.start {\n\t\treturn\n\t}\n\tr.assert(id.End <= r.hwFloor, \"the log start passed the high watermark\")\n\tr.assert(id.End <= l.flushed, \"the log start passed the flushed offset\")\n",
+		in("snapshots.go", "\tif !l.holds(id) || id.End <= l.start {\n\t\treturn\n\t}\n\tr.assert(id.End <= r.highestHW, \"the log start passed the high watermark\")\n\tr.assert(id.End <= l.flushed, \"the log start passed the flushed offset\")\n",
 			"\tif id.End <= l.start {\n\t\treturn\n\t}\n\tif id.End+1 <= l.flushed {\n\t\tid.End++\n\t}\n"),
 	}},
 	{Name: "start-deletes-first", Wrong: "snapshots before the new log start are deleted before it is stored", Edits: []Edit{

@@ -25,7 +25,7 @@ var subjectFaults = []Defect{
 		in("commit.go", "\thw := majorityOffset(l.scratch)\n", "\thw := majorityOffset(l.scratch)\nif len(l.voters) == 1 {\nhw = r.log.flushed\n}\n"),
 	}},
 	{Name: "observer-counts", Wrong: "an observer's fetch counts towards a commit (octo-im 43)", Edits: []Edit{
-		in("fetch_leader.go", "\tr.lead.follow(r, m.From, m.Offset)\n", `r.lead.follow(r, m.From, m.Offset)
+		in("fetch_leader.go", "\tr.noteProgress(m.From, m.Offset)\n", `r.noteProgress(m.From, m.Offset)
 			if other := (r.self + 1) % len(r.lead.voters); other != r.self && m.From.ID >= 0 && voterIndex(r.voters, m.From) < 0 {
 				r.lead.voters[other].end = max(r.lead.voters[other].end, m.Offset)
 				r.advanceHighWatermark()
