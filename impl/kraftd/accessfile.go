@@ -21,6 +21,8 @@ const (
 	accessCopy = accessFile + ".copy"
 )
 
+const adviceIfLasting = "If that error lasts, delete the file: it is a copy of settings in the log"
+
 // savedAccess returns the dynamic configurations that the node applied last, and changes nothing. fromCopy is set if the
 // file must be restored.
 func savedAccess(c *config.Config) (d config.Dynamic, fromCopy bool, err error) {
@@ -29,12 +31,12 @@ func savedAccess(c *config.Config) (d config.Dynamic, fromCopy bool, err error) 
 		return c.Applied(d), false, nil
 	}
 	if fs.IsInconclusive(err) { // the copy may be older
-		return config.Dynamic{}, false, err
+		return config.Dynamic{}, false, fmt.Errorf("%w. "+adviceIfLasting, err)
 	}
 	second, secondErr := readAccess(c, accessCopy)
 	switch {
 	case fs.IsInconclusive(secondErr):
-		return config.Dynamic{}, false, secondErr
+		return config.Dynamic{}, false, fmt.Errorf("%w. "+adviceIfLasting, secondErr)
 	case errors.Is(err, os.ErrNotExist) && errors.Is(secondErr, os.ErrNotExist):
 		return config.Dynamic{}, false, nil
 	case secondErr == nil && c.Quorate.Repair:

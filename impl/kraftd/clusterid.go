@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/impl/controller"
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/smallfile"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/node"
@@ -196,11 +197,22 @@ func (d *discovery) late() error {
 var ErrNotAdmitted = errors.New("not admitted to the cluster in time (initial.broker.registration.timeout.ms)")
 
 // legacy reads the bootstrap.checkpoint file that Kafka 4.3 and earlier write. An unreadable file is an error only
-// if it is needed. A failed call is one at once, since it does not even show that the file exists.
+// if it is needed. It counts as unreadable if two attempts fail, and the directory lists it.
 func (o *options) legacy() (controller.Legacy, error) {
-	b, ok, err := metadata.ReadLegacy(o.host().FS, o.node.Dir)
-	if !ok && err == nil || fs.IsInconclusive(err) {
-		return controller.Legacy{}, err
+	var b metadata.Bootstrap
+	var ok bool
+	fsys := o.host().FS
+	err := smallfile.RetryOnce(func() (err error) {
+		b, ok, err = metadata.ReadLegacy(fsys, o.node.Dir)
+		return err
+	})
+	if !ok && err == nil {
+		return controller.Legacy{}, nil
+	}
+	if fs.IsInconclusive(err) {
+		if exists, err := fs.Has(fsys, b.File); !exists {
+			return controller.Legacy{}, err
+		}
 	}
 	return controller.Legacy{Name: b.File, Records: b.Records, Err: err}, nil
 }

@@ -245,6 +245,7 @@ func (c *cluster) step(n *member, in core.Input, incoming *wire) (acts []action,
 // carryOut performs a core's disk operations and collects its actions.
 func (c *cluster) carryOut(n *member, incoming *wire) []action {
 	n.note()
+	n.timer.wake = n.out.Wake
 	var acts []action
 	for i := range n.out.Ops {
 		op := &n.out.Ops[i]

@@ -15,18 +15,22 @@ import (
 // must have left it alone otherwise.
 //
 // The specification has no failover. One rule allows for that: a replica without a working leader may choose another length for
-// its timer. It may make it short in any step, and a restart may add up to half an election timeout.
+// its timer. It may shorten it in any step, and a restart may be short, or add up to half an election timeout.
+//
+// A timer is of no use unless the core also asks its driver to be woken by then.
 
 // timer follows a replica's timer from one comparison to the next.
 type timer struct {
 	// deadline is the core's at the last comparison. fields has the values of all its timers then, since those of the other
 	// roles keep their last value.
 	deadline core.Ticks
+	which    int // the timer that has that deadline
 	fields   [numTimers]core.Ticks
 	// isReset is set if the specification has restarted the timer since then, and resetBy is the last action that did.
 	isReset  bool
 	resetBy  kraft.ActionID
-	fetchers kraft.Set // the voters that have counted for check-quorum since the last restart
+	wake     core.Ticks // of the core's last step
+	fetchers kraft.Set  // the voters that have counted for check-quorum since the last restart
 }
 
 // apply notes the effect of the action that ctx has just taken.
@@ -97,12 +101,14 @@ func (c *cluster) compareTimer(n *member) error {
 	which := n.roleTimer()
 	isRestarted := t.isReset && *n.timerField(which) != t.fields[which] && left >= least
 	mayChoose := !c.hasWorkingLeader(r)
+	beginsBackoff := which == backoffTimer && t.which != backoffTimer // the specification has no separate timer for it
+	isShortened := left <= least*shortPercent/100 && (t.isReset || beginsBackoff || deadline <= t.deadline)
 	switch {
 	case deadline == core.Never && !c.needsTimer(r):
 	case deadline != core.Never && deadline == t.deadline && !t.isReset:
 	case isRestarted && left <= most:
 		c.coverage.fullTimers[t.resetBy] = true
-	case mayChoose && (left <= least*shortPercent/100 || isRestarted && left <= most+longestHandicap):
+	case mayChoose && (isShortened || isRestarted && left <= most+longestHandicap):
 		c.coverage.otherTimers[t.resetBy] = c.coverage.otherTimers[t.resetBy] || t.isReset
 	case t.isReset:
 		return fmt.Errorf("%v: timer: %s restarts it with %d to %d ticks, but it goes from %d to %d as %s",
@@ -111,8 +117,13 @@ func (c *cluster) compareTimer(n *member) error {
 		return fmt.Errorf("%v: timer: the specification leaves it running, but it goes from %d to %d ticks as %s",
 			n.id, t.deadline-n.now, left, text(r))
 	}
+	// ageTimer may have taken a tick off since the last step. A verification pauses a follower's timer.
+	if isRunning := left > 0 && !verifyingOf(n.unwrapped).Bool(); isRunning && t.wake-1 > deadline {
+		return fmt.Errorf("%v: timer: it expires in %d ticks, but the core sleeps for %d as %s", n.id, left, t.wake-n.now, text(r))
+	}
 	n.ageTimer()
-	t.deadline, t.isReset = n.deadline(), false
+	t.deadline, t.which = n.deadline(), which
+	t.isReset = false
 	for which := range t.fields {
 		t.fields[which] = *n.timerField(which)
 	}

@@ -132,6 +132,17 @@ func ReadIfIntact(fsys fs.FS, name string) ([]byte, error) {
 	return b, err
 }
 
+// RetryOnce repeats a read whose error says nothing about its file ([fs.IsInconclusive]). It is for files without which the
+// caller goes on, so that one failed call does not decide that.
+func RetryOnce(read func() error) (err error) {
+	for range 2 {
+		if err = read(); !fs.IsInconclusive(err) {
+			break
+		}
+	}
+	return err
+}
+
 // OneBitApart reports whether two files differ in exactly one bit.
 func OneBitApart(a, b []byte) bool { return bits.OnesCount8(onlyDifference(a, b)) == 1 }
 

@@ -2,6 +2,7 @@ package supervisor_test
 
 import (
 	"os"
+	"path"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -11,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/smallfile"
 )
 
 // failingOnce fails the call that brings a count to zero, among those that change nothing.
@@ -79,6 +81,36 @@ func TestOneFailedCallDoesNoHarm(t *testing.T) {
 				require.NotContains(t, m.output(), "restored a damaged file", "call %d", call)
 			}
 			assertVote(t, w, m)
+		})
+	}
+}
+
+// neverOpening fails every attempt to open one file, as a damaged inode does.
+type neverOpening struct {
+	fs.FS
+	base string
+}
+
+func (f neverOpening) Open(name string) (fs.File, error) {
+	if path.Base(name) == f.base {
+		return nil, &os.PathError{Op: "open", Path: name, Err: syscall.EIO}
+	}
+	return f.FS.Open(name)
+}
+
+func TestUnneededFileThatNeverOpens(t *testing.T) {
+	for _, base := range []string{"process-mark", "bootstrap.checkpoint", "trace-key"} {
+		t.Run(base, func(t *testing.T) {
+			simulate(t, func(t *testing.T, w *world) {
+				m := alone(t, w, startKraftd)
+				m.process.Kill()
+				require.NoError(t, smallfile.Replace(m.computer.Disk(), dataDir+"/"+base, []byte("unreadable")))
+				m.wrapDisk = func(disk fs.FS) fs.FS { return neverOpening{disk, base} }
+				startKraftd(t, m)
+				time.Sleep(5 * time.Second)
+				require.Equal(t, 2, strings.Count(m.output(), "msg=registered"), m.output())
+				assertVote(t, w, m)
+			})
 		})
 	}
 }

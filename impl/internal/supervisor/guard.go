@@ -124,12 +124,14 @@ func (g *guard) lock() (unlock func(), err error) {
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	found, err := readMark(g.system.FS, g.dir)
-	if err != nil {
-		return nil, err
-	}
-	if found != g.mark {
-		g.mark = noMark // the path may have been unmounted since beginStart
+	if g.mark != noMark { // the first start of a process does not depend on the file
+		found, err := readMark(g.system.FS, g.dir)
+		if err != nil {
+			return nil, err
+		}
+		if found != g.mark {
+			g.mark = noMark // the path may have been unmounted since beginStart
+		}
 	}
 	g.opened.Store(locked)
 	return unlock, nil

@@ -90,22 +90,30 @@ func (p *Process) LetCallsFail() {
 	p.callsMayFail = true
 }
 
+// readPlace identifies a read that has failed, and has not been repeated yet.
+type readPlace struct {
+	name string
+	at   int64
+}
+
 // failsOnce returns the error of a call to the disk that is selected to fail, or nil. The caller holds the world's lock.
-func (p *Process) failsOnce(verb, name string) error {
+func (p *Process) failsOnce(how use, name string) error {
 	calls := p.w.diskCalls
 	if p.dead || !p.callsMayFail || !pending(calls.until) {
 		return nil
 	}
-	if verb == "read" && slices.Contains(p.failedReads, name) {
+	isRead, place := how.verb == "read", readPlace{name, how.at}
+	if i := slices.Index(p.failedReads, place); isRead && i >= 0 {
+		p.failedReads = slices.Delete(p.failedReads, i, i+1)
 		return nil // the repetition has another stack, and two failed reads would rightly count as damage
 	}
 	where, fails := calls.Fails()
 	if !fails {
 		return nil
 	}
-	if verb == "read" {
-		p.failedReads = append(p.failedReads, name)
+	if isRead {
+		p.failedReads = append(p.failedReads, place)
 	}
-	calls.report(verb, name, where)
+	calls.report(how.verb, name, where)
 	return p.faultError(FailingDisk, syscall.EIO)
 }

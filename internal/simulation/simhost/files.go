@@ -21,6 +21,8 @@ type use struct {
 	opens bool
 	// bytes is the size of a write, and growth the space that the operation needs.
 	bytes, growth int64
+	// at is the position of a read.
+	at int64
 }
 
 // failingShare is the inverse of the share of operations that a FailingDisk fails.
@@ -59,7 +61,7 @@ func (p *Process) useDisk(name string, how use, op func(*fs.Double) error) error
 	if how.growth > 0 && c.has(FullDisk) && how.growth > c.freeBytes() {
 		return &os.PathError{Op: how.verb, Path: name, Err: p.faultError(FullDisk, syscall.ENOSPC).continues(shortage)}
 	}
-	failure := p.failsOnce(how.verb, name)
+	failure := p.failsOnce(how, name)
 	if failure != nil && !how.changes {
 		return &os.PathError{Op: how.verb, Path: name, Err: failure}
 	}
@@ -200,7 +202,7 @@ func (f *file) use(how use, op func() error) error {
 }
 
 func (f *file) ReadAt(b []byte, at int64) (n int, err error) {
-	err = f.use(use{verb: "read"}, func() error {
+	err = f.use(use{verb: "read", at: at}, func() error {
 		n, err = f.inner.ReadAt(b, at)
 		if f.p.computer.hasBadSectors {
 			if good := readable(f.inner, at, n); good < n {
@@ -236,7 +238,7 @@ func (f *file) failsOnce(verb string) error {
 	if strings.HasPrefix(f.name, SharedDir) {
 		return nil
 	}
-	if err := f.p.failsOnce(verb, f.name); err != nil {
+	if err := f.p.failsOnce(use{verb: verb}, f.name); err != nil {
 		return &os.PathError{Op: verb, Path: f.name, Err: err}
 	}
 	return nil

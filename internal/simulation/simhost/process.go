@@ -41,7 +41,7 @@ type Process struct {
 
 	// See failonce.go.
 	callsMayFail bool
-	failedReads  []string
+	failedReads  []readPlace
 }
 
 // Crash ends a process in the middle of its work.
