@@ -19,40 +19,42 @@ type checkpointer struct {
 }
 
 // run saves until the node stops.
-func (c *checkpointer) run(n *Loop) {
-	for range n.group.Every(checkpointEvery) {
+func (c *checkpointer) run(l *Loop) {
+	for range l.group.Every(checkpointEvery) {
 		// A follower acknowledges what it has flushed, and may never learn that it is committed.
-		if err := n.cfg.Driver.Log().SaveRecoveryPoint(); err != nil {
-			n.group.Fail(err)
+		if err := l.cfg.Driver.Log().SaveRecoveryPoint(); err != nil {
+			l.group.Fail(err)
 			return
 		}
-		switch err := c.saveCommitted(n); {
+		switch err := c.saveCommitted(l); {
 		case err == nil:
 			c.failed.Store(nil)
-		case !n.cfg.RetryCheckpoints:
-			n.group.Fail(err)
+		case !l.cfg.RetryCheckpoints:
+			l.group.Fail(err)
 			return
-		case c.failed.Swap(&err) == nil && !n.group.Stopped():
-			n.group.Log().Warn("a background write has failed, and will be retried", "node", int(n.id), "error", err)
+		case c.failed.Swap(&err) == nil && !l.group.Stopped(): // warn only at the first failure of a series
+			l.group.Log().Warn("a background write has failed, and will be retried", "node", int(l.id), "error", err)
 		}
 	}
 }
 
 // CheckpointError returns the error with which saving the committed offset keeps failing, or nil.
-func (n *Loop) CheckpointError() error {
-	if err := n.checkpointer.failed.Load(); err != nil {
+func (l *Loop) CheckpointError() error {
+	if err := l.checkpointer.failed.Load(); err != nil {
 		return *err
 	}
 	return nil
 }
 
-func (c *checkpointer) saveCommitted(n *Loop) error {
-	s := n.state.Load()
+// saveCommitted saves the offset below which this node's disk has only committed records, if that has risen. A record that is
+// not flushed must not count: the next start would take its absence for damage.
+func (c *checkpointer) saveCommitted(l *Loop) error {
+	s := l.state.Load()
 	below := min(s.HighWatermark, s.Flushed)
 	if below <= c.committed {
 		return nil
 	}
-	if err := n.cfg.Driver.NoteCommitted(below); err != nil {
+	if err := l.cfg.Driver.NoteCommitted(below); err != nil {
 		return fmt.Errorf("save the committed offset: %w", err)
 	}
 	c.committed = below

@@ -5,6 +5,9 @@ import (
 	"sync"
 )
 
+// A committed append returns only once this node's state machine has applied it, and a read once the machine has reached its
+// offset. So a caller finds its own write in the machine. A turn adds operations here, and the applier releases them.
+
 // committedOps holds the committed operations that are waiting for the state machine.
 type committedOps struct {
 	mu      sync.Mutex
@@ -34,8 +37,8 @@ func (c *committedOps) abandon() {
 }
 
 // FailCommitted fails the operations that wait for the state machine.
-func (n *Loop) FailCommitted(f Failure) {
-	c := &n.committed
+func (l *Loop) FailCommitted(f Failure) {
+	c := &l.committed
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, w := range c.waiting {
@@ -48,8 +51,8 @@ func (n *Loop) FailCommitted(f Failure) {
 
 // Release completes the operations whose records are applied. The queue is nearly in commit order, and
 // all offsets in it are committed, so an operation behind another waits only briefly.
-func (n *Loop) Release(applied int64) {
-	c := &n.committed
+func (l *Loop) Release(applied int64) {
+	c := &l.committed
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	i := 0

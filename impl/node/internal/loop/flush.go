@@ -17,6 +17,7 @@ import (
 // flushState is the loop's view of the flushes.
 type flushState struct {
 	// The latest flush that the core has requested, that the flusher has got, and that the core knows to be complete.
+	// So completed <= passedOn <= requested.
 	requested, passedOn, completed core.FlushID
 
 	end  core.Offset // of the requested flush
@@ -26,21 +27,21 @@ type flushState struct {
 func (f *flushState) inProgress() bool { return f.completed < f.passedOn }
 
 // Flush implements driver.Hooks.
-func (l *stepper) Flush(id core.FlushID, end core.Offset) error {
-	l.flushes.requested, l.flushes.end = id, end
+func (st *stepper) Flush(id core.FlushID, end core.Offset) error {
+	st.flushes.requested, st.flushes.end = id, end
 	return nil
 }
 
 // stepOrHold runs the step for an input, unless that must wait for the end of a flush.
-func (l *stepper) stepOrHold(in *input) error {
-	f := &l.flushes
+func (st *stepper) stepOrHold(in *input) error {
+	f := &st.flushes
 	if !f.inProgress() || in.Kind != core.InputResponse {
-		return l.step(in)
+		return st.step(in)
 	}
 	// A response with an error has no window, but must not overtake the earlier ones of its connection.
 	followsHeld := len(f.held) > 0 && f.held[len(f.held)-1].from == in.from
 	if in.Message.Window == 0 && !followsHeld {
-		return l.step(in)
+		return st.step(in)
 	}
 	in.held = true
 	f.held = append(f.held, *in)
@@ -48,11 +49,11 @@ func (l *stepper) stepOrHold(in *input) error {
 }
 
 // requestFlush appends the held responses if their wait is over, and passes the latest request to the flusher.
-func (l *stepper) requestFlush() error {
-	f := &l.flushes
+func (st *stepper) requestFlush() error {
+	f := &st.flushes
 	if !f.inProgress() {
-		for i := 0; i < len(f.held) && !l.group.Stopped(); i++ {
-			if err := l.step(&f.held[i]); err != nil {
+		for i := 0; i < len(f.held) && !st.group.Stopped(); i++ {
+			if err := st.step(&f.held[i]); err != nil {
 				return err
 			}
 			f.held[i].from.Recycle(f.held[i].buffer)
@@ -62,7 +63,7 @@ func (l *stepper) requestFlush() error {
 	}
 	if f.passedOn < f.requested {
 		f.passedOn = f.requested
-		l.flusher.ask(f.requested, f.end)
+		st.flusher.ask(f.requested, f.end)
 	}
 	return nil
 }
@@ -75,6 +76,7 @@ type flusher struct {
 	busy bool         // a flush is under way; guarded by mu
 }
 
+// ask requests a flush. It replaces an earlier request that has not begun, since it covers the same records.
 func (f *flusher) ask(id core.FlushID, end core.Offset) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -95,7 +97,8 @@ func (f *flusher) begin() (id core.FlushID, end core.Offset) {
 	if f.busy || f.id == 0 {
 		return 0, 0
 	}
-	id, f.id, f.busy = f.id, 0, true
+	id, f.id = f.id, 0
+	f.busy = true
 	return id, f.end
 }
 
@@ -106,28 +109,28 @@ func (f *flusher) finish() {
 }
 
 // flushOnce performs the flush that waits, if any, and reports whether it has.
-func (n *Loop) flushOnce() bool {
-	id, end := n.flusher.begin()
+func (l *Loop) flushOnce() bool {
+	id, end := l.flusher.begin()
 	if id == 0 {
 		return false
 	}
-	defer n.flusher.finish() // only after Give, so that the core learns of flushes in order
-	if err := n.cfg.Driver.Flush(); err != nil {
-		n.group.Fail(fmt.Errorf("flush the log: %w", err))
+	defer l.flusher.finish() // only after Give, so that the core learns of flushes in order
+	if err := l.cfg.Driver.Flush(); err != nil {
+		l.group.Fail(fmt.Errorf("flush the log: %w", err))
 		return false
 	}
-	return n.Give(core.Input{Kind: core.InputFlushed, Flush: id, End: end})
+	return l.Give(core.Input{Kind: core.InputFlushed, Flush: id, End: end})
 }
 
 // flushAll flushes until no flush is requested.
-func (n *Loop) flushAll() {
-	for n.flushOnce() {
+func (l *Loop) flushAll() {
+	for l.flushOnce() {
 	}
 }
 
 // delegateFlush wakes a worker if a flush waits.
-func (n *Loop) delegateFlush() {
-	if n.flusher.waits() {
-		n.wakeWorker()
+func (l *Loop) delegateFlush() {
+	if l.flusher.waits() {
+		l.wakeWorker()
 	}
 }

@@ -28,28 +28,28 @@ type acceptance struct {
 }
 
 // addChecksum completes a request that is about to be sent to a peer.
-func (l *stepper) addChecksum(peer core.ReplicaID, m *core.Message) {
-	if m.Kind == core.Fetch && l.accepted != (acceptance{l.pool.Conn(peer, m.Pipelined).Name, m.Epoch}) {
-		m.LastChecksum = l.cfg.Driver.Log().ChecksumBefore(int64(m.Offset), int32(m.LastEpoch))
+func (st *stepper) addChecksum(peer core.ReplicaID, m *core.Message) {
+	if m.Kind == core.Fetch && st.accepted != (acceptance{st.pool.Conn(peer, m.Pipelined).Name, m.Epoch}) {
+		m.LastChecksum = st.cfg.Driver.Log().ChecksumBefore(int64(m.Offset), int32(m.LastEpoch))
 	}
 }
 
 // hasOtherHistory reports whether a request is a Fetch to this leader, from a log that ends in another batch.
-func (l *stepper) hasOtherHistory(m *core.Message) bool {
+func (st *stepper) hasOtherHistory(m *core.Message) bool {
 	if m.LastChecksum == 0 {
 		return false
 	}
 	// Any other node answers with an error. A leftover disk thus stops no healthy replica that only asks it for the leader.
-	if s := l.replica.State(); s.Role != core.Leader || s.Epoch != m.Epoch {
+	if s := st.replica.State(); s.Role != core.Leader || s.Epoch != m.Epoch {
 		return false
 	}
-	return l.cfg.Driver.Log().Contradicts(int64(m.Offset), int32(m.LastEpoch), m.LastChecksum)
+	return st.cfg.Driver.Log().Contradicts(int64(m.Offset), int32(m.LastEpoch), m.LastChecksum)
 }
 
 // refuseHistory answers such a Fetch.
-func (l *stepper) refuseHistory(m *core.Message, a *inboundRequest) {
-	l.group.Log().Error("refused a replica: "+ErrOtherHistory.Error()+" (docs/recovery.md)",
-		"node", int(l.id), "replica", int(m.From.ID), "offset", int64(m.Offset-1), "epoch", int(m.LastEpoch))
+func (st *stepper) refuseHistory(m *core.Message, a *inboundRequest) {
+	st.group.Log().Error("refused a replica: "+ErrOtherHistory.Error()+" (docs/recovery.md)",
+		"node", int(st.id), "replica", int(m.From.ID), "offset", int64(m.Offset-1), "epoch", int(m.LastEpoch))
 	f := server.NewFrame()
 	f.Error = wire.OtherHistory
 	f.B = a.on.Codec().AppendRefusal(f.B[:0], &wire.Request{Header: a.header}, f.Error)
@@ -57,15 +57,15 @@ func (l *stepper) refuseHistory(m *core.Message, a *inboundRequest) {
 }
 
 // checkHistory examines the outcome of a request. It returns an error if a leader has refused this node's log.
-func (l *stepper) checkHistory(in *input) error {
+func (st *stepper) checkHistory(in *input) error {
 	if in.Kind == core.InputRequestFailed && in.Error == wire.OtherHistory {
 		return fmt.Errorf("%s cannot follow the leader at %s: %w. Two clusters were created with one id, or voters were "+
 			"emptied or rolled back. Nothing was appended. Either side may have your data, so compare them with quorate "+
 			"metadata check, and then replace the disks of the other side (docs/recovery.md)",
-			l.cfg.LogDir, in.from.Addr, ErrOtherHistory)
+			st.cfg.LogDir, in.from.Addr, ErrOtherHistory)
 	}
 	if m := in.Message; in.Kind == core.InputResponse && m.Kind == core.Fetch && acceptsPosition(m) {
-		l.accepted = acceptance{in.from.Name, m.Epoch}
+		st.accepted = acceptance{in.from.Name, m.Epoch}
 	}
 	return nil
 }

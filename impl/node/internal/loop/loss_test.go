@@ -14,7 +14,7 @@ import (
 // committed.
 func TestLeaderWithoutCommittedRecords(t *testing.T) {
 	var captured bytes.Buffer
-	l := newStepper(Config{}, lifecycle.New(slog.New(slog.NewTextHandler(&captured, nil))))
+	l := newLoop(Config{}, lifecycle.New(slog.New(slog.NewTextHandler(&captured, nil)))).stepper
 	for highWatermark, says := range map[core.Offset]string{-1: "level=INFO msg=\"a replica must truncate", 50: "level=ERROR msg=\"a replica has committed records"} {
 		l.logDivergence(&position{2, 60, 1, highWatermark}, &core.Message{Diverging: core.EpochEnd{Epoch: 1, End: 40}})
 		require.Regexp(t, says+".* replica=2 from=40 to=60 epoch=1", captured.String())

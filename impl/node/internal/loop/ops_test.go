@@ -23,7 +23,7 @@ func TestOutcomes(t *testing.T) {
 	canceled, cancel := context.WithCancel(context.Background())
 	cancel()
 	idle := func(room int) *Loop { // idle returns a loop that never reads its queues.
-		n := newStepper(Config{}, lifecycle.New(nil)).Loop
+		n := newLoop(Config{}, lifecycle.New(nil))
 		n.ops, n.appends = make(chan *Op, room), make(chan *Op, room)
 		return n
 	}
@@ -126,7 +126,7 @@ func TestBatcher(t *testing.T) {
 
 // A sole voter has no timer, but its loop still steps, so the Observer sees that it is alive.
 func TestStepsWithoutTimers(t *testing.T) {
-	l := newStepper(Config{Start: time.Now()}, nil)
+	l := newLoop(Config{Start: time.Now()}, nil).stepper
 	l.effects.Wake = core.Never
 	require.LessOrEqual(t, l.untilWake(), StepsWithin)
 }

@@ -14,14 +14,14 @@ type sentSnapshot struct {
 
 // NoteSending records that a replica asks for the first chunk of a snapshot. The file is sent without being validated, so a
 // repeated transfer is passed to [Loop].Sending.
-func (n *Loop) NoteSending(id core.SnapshotID) {
-	n.sent.mu.Lock()
-	defer n.sent.mu.Unlock()
-	if n.sent.id == id {
+func (l *Loop) NoteSending(id core.SnapshotID) {
+	l.sent.mu.Lock()
+	defer l.sent.mu.Unlock()
+	if l.sent.id == id {
 		select {
-		case n.Sending <- id:
+		case l.Sending <- id:
 		default: // a check is due already
 		}
 	}
-	n.sent.id = id
+	l.sent.id = id
 }

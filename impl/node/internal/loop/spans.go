@@ -11,6 +11,10 @@ import (
 	"github.com/quorate/quorate/internal/shared/observe"
 )
 
+// Reading the records of a Fetch response is part of its step, so it delays commits. Two things keep that short. Many observers
+// that fetch the same records share one read, and one buffer. And records that may have to come from the disk are read before
+// the step, by the goroutine of their request. Either way, a response has the bytes that a plain read would return.
+
 const (
 	// cachedBytes bounds a spanCache, except for its latest span.
 	cachedBytes = 16 << 20
@@ -51,12 +55,15 @@ func (c *spanCache) find(from int64, maxBytes int, upTo int64) *cachedSpan {
 
 // add takes over a span that was read from a log.
 func (c *spanCache) add(span log.Span, stored *log.Log) *cachedSpan {
-	s := &cachedSpan{span, &server.Shared{B: span.Bytes}, stored.BatchStart(span.End-1) == span.Base}
+	s := &cachedSpan{Span: span, shared: &server.Shared{B: span.Bytes}, oneBatch: stored.BatchStart(span.End-1) == span.Base}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for c.bytes += len(s.Bytes); c.bytes > cachedBytes && len(c.recent) > 0; c.recent = slices.Delete(c.recent, 0, 1) {
-		c.bytes -= len(c.recent[0].Bytes)
-		c.evicted = append(c.evicted, c.recent[0])
+	c.bytes += len(s.Bytes)
+	for c.bytes > cachedBytes && len(c.recent) > 0 {
+		oldest := c.recent[0]
+		c.recent = slices.Delete(c.recent, 0, 1)
+		c.bytes -= len(oldest.Bytes)
+		c.evicted = append(c.evicted, oldest)
 	}
 	c.evicted = slices.Delete(c.evicted, 0, max(0, len(c.evicted)-maxEvicted))
 	c.recent = append(c.recent, s)
@@ -86,62 +93,62 @@ func (c *spanCache) clear() {
 
 var _ driver.Sharer = (*stepper)(nil)
 
-// SharedRecords reads the records for an observer, or for a voter that lags or gets many bytes. A cached span may end before the log does,
-// so observers that lag keep fetching the same spans.
-func (l *stepper) SharedRecords(conn core.ConnID, from int64, maxBytes int, upTo int64) (*log.Span, error) {
-	a, stored := l.inbound[conn], l.cfg.Driver.Log()
+// SharedRecords reads the records for an observer, or for a voter that lags or gets many bytes. A cached span may
+// end before the log does, so observers that lag keep fetching the same spans.
+func (st *stepper) SharedRecords(conn core.ConnID, from int64, maxBytes int, upTo int64) (*log.Span, error) {
+	a, stored := st.inbound[conn], st.cfg.Driver.Log()
 	size := int(min(stored.BytesFrom(from), int64(maxBytes)))
-	isSmallAndRecent := size < largeResponse && !l.isOld(from)
+	isSmallAndRecent := size < largeResponse && !st.isOld(from)
 	if a == nil || a.on.IsVoter() && isSmallAndRecent {
-		return nil, nil
+		return nil, nil // the driver reads them, mostly from the log's tail in memory
 	}
-	s := l.spans.find(from, maxBytes, upTo)
+	s := st.spans.find(from, maxBytes, upTo)
 	if s == nil {
-		if cap(l.buffer.Bytes) < size && len(l.sends) == 0 {
-			l.buffer.Bytes = l.spans.spareBuffer(size)
+		if cap(st.buffer.Bytes) < size && len(st.sends) == 0 {
+			st.buffer.Bytes = st.spans.spareBuffer(size)
 		}
-		if err := stored.Read(&l.buffer, from, maxBytes, upTo); err != nil || len(l.buffer.Bytes) < server.MinShared {
-			return &l.buffer, err
+		if err := stored.Read(&st.buffer, from, maxBytes, upTo); err != nil || len(st.buffer.Bytes) < server.MinShared {
+			return &st.buffer, err // a small span is cheaper to copy than to cache
 		}
-		s, l.buffer = l.spans.add(l.buffer, stored), log.Span{}
+		s, st.buffer = st.spans.add(st.buffer, stored), log.Span{}
 	}
 	observe.If(true, observe.SharedSpan)
-	l.shared = s.shared
+	st.shared = s.shared
 	return &s.Span, nil
 }
 
 // isOld reports whether reading the log at an offset may have to wait for the disk.
-func (n *Loop) isOld(offset int64) bool {
-	committed, stored := int64(n.State().HighWatermark), n.cfg.Driver.Log()
+func (l *Loop) isOld(offset int64) bool {
+	committed, stored := int64(l.State().HighWatermark), l.cfg.Driver.Log()
 	return offset < committed && stored.BytesFrom(offset)-stored.BytesFrom(committed) > recentBytes
 }
 
 // readAhead reads old records or a snapshot's chunk in the goroutine of their request, so that a replica that catches up
 // does not make the loop wait for the disk. Errors are left to the request's step.
-func (n *Loop) readAhead(c *server.Conn, m *core.Message) {
+func (l *Loop) readAhead(c *server.Conn, m *core.Message) {
 	from := int64(m.Offset)
-	oldRecords := m.Kind == core.Fetch && !m.Pipelined && n.isOld(from)
+	oldRecords := m.Kind == core.Fetch && !m.Pipelined && l.isOld(from)
 	if !oldRecords && m.Kind != core.FetchSnapshot {
 		return
 	}
-	n.reading.Lock()
-	defer n.reading.Unlock()
-	s := n.State()
+	l.reading.Lock()
+	defer l.reading.Unlock()
+	s := l.State()
 	if s.Role != core.Leader || s.Epoch != m.Epoch {
 		return
 	}
 	maxBytes := c.ResponseLimit(m.MaxBytes)
 	if !oldRecords {
-		n.cfg.Driver.ReadChunkAhead(m.SnapshotID, m.Position, maxBytes)
+		l.cfg.Driver.ReadChunkAhead(m.SnapshotID, m.Position, maxBytes)
 		return
 	}
 	// Committed records are valid in every later epoch, so it does not matter if this one ends meanwhile.
-	committed, stored := int64(s.HighWatermark), n.cfg.Driver.Log()
-	if n.spans.find(from, int(maxBytes), committed) != nil {
+	committed, stored := int64(s.HighWatermark), l.cfg.Driver.Log()
+	if l.spans.find(from, int(maxBytes), committed) != nil {
 		return
 	}
 	var span log.Span
 	if stored.Read(&span, from, int(maxBytes), committed) == nil && len(span.Bytes) >= server.MinShared {
-		n.spans.add(span, stored)
+		l.spans.add(span, stored)
 	}
 }

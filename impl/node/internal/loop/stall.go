@@ -10,6 +10,9 @@ import (
 	"github.com/quorate/quorate/impl/node/internal/peers"
 )
 
+// A follower can have a leader, exchange messages with it, and still never catch up. The protocol just retries, so this file
+// recognizes such cycles from the responses, and explains them in the log and the metrics. It changes nothing else.
+
 // Stall is a reason why a follower that has a leader does not catch up.
 type Stall uint8
 
@@ -64,74 +67,82 @@ type stallMonitor struct {
 }
 
 // Stalls returns the setbacks of this follower.
-func (n *Loop) Stalls() Stalls {
-	m := &n.stalls
+func (l *Loop) Stalls() Stalls {
+	m := &l.stalls
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.state
 }
 
 // LosesResponses reports whether a reachable leader's response was lost within the last d.
-func (n *Loop) LosesResponses(d time.Duration) bool {
-	m := &n.stalls
+func (l *Loop) LosesResponses(d time.Duration) bool {
+	m := &l.stalls
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.state.Text != "" && m.state.Reason == StallResponseLost && time.Since(m.last) < d
 }
 
 // stall records a setback.
-func (n *Loop) stall(reason Stall, format string, args ...any) {
-	m := &n.stalls
+func (l *Loop) stall(reason Stall, format string, args ...any) {
+	m := &l.stalls
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	known := m.state.Text != "" && m.state.Reason == reason && time.Since(m.logged) < stallLogEvery
+	wasLogged := m.state.Text != "" && m.state.Reason == reason && time.Since(m.logged) < stallLogEvery
 	m.state.Text, m.state.Reason = fmt.Sprintf(format, args...), reason
 	m.state.Total[reason]++
 	m.last = time.Now()
 	m.stalled.Store(true)
-	if !known {
+	if !wasLogged {
 		m.logged = time.Now()
-		n.group.Log().Warn("this follower is not catching up", "node", int(n.id), "reason", reason.String(), "why", m.state.Text)
+		l.group.Log().Warn("this follower is not catching up", "node", int(l.id), "reason", reason.String(), "why", m.state.Text)
 	}
 }
 
-// endStall clears the current stall. With onlyLost it clears only StallResponseLost.
-func (n *Loop) endStall(onlyLost bool) {
-	m := &n.stalls
+// progress is what a follower has achieved, and so which stalls have ended.
+type progress bool
+
+const (
+	gotResponse progress = true  // ends only StallResponseLost
+	anyProgress progress = false // ends any
+)
+
+// endStall clears the current stall if the progress ends it.
+func (l *Loop) endStall(p progress) {
+	m := &l.stalls
 	if !m.stalled.Load() {
 		return
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if !onlyLost || m.state.Reason == StallResponseLost {
+	if p == anyProgress || m.state.Reason == StallResponseLost {
 		m.state.Text = ""
 		m.stalled.Store(false)
 	}
 }
 
 // watchResponse looks for progress and setbacks in a response, before the core handles it.
-func (l *stepper) watchResponse(m *core.Message) {
-	n, monitor := l.Loop, &l.stalls
+func (st *stepper) watchResponse(m *core.Message) {
+	l, monitor := st.Loop, &st.stalls
 	switch {
 	case m.Kind == core.FetchSnapshot && m.Error == core.SnapshotNotFound:
-		if s := l.replica.State(); s.Fetching != core.NoSnapshot {
-			n.stall(StallSnapshotDeleted, "leader %d deleted snapshot %s after %d bytes had arrived, so the transfer starts again: %s",
+		if s := st.replica.State(); s.Fetching != core.NoSnapshot {
+			l.stall(StallSnapshotDeleted, "leader %d deleted snapshot %s after %d bytes had arrived, so the transfer starts again: %s",
 				s.Leader, stored(s.Fetching), s.Position, slowRemedy)
 		}
-	case m.Kind != core.Fetch && m.Kind != core.FetchSnapshot, m.Error != core.None:
-	case m.Kind == core.FetchSnapshot:
+	case m.Kind != core.Fetch && m.Kind != core.FetchSnapshot, m.Error != core.None: // neither progress nor a setback
+	case m.Kind == core.FetchSnapshot: // a chunk
 		monitor.lost = 0
-		n.endStall(true)
-	case m.SnapshotID != core.NoSnapshot:
+		l.endStall(gotResponse)
+	case m.SnapshotID != core.NoSnapshot: // a transfer begins
 		if monitor.installed {
-			n.stall(StallLogDeleted, "leader %d deleted the log from offset %d before this node had fetched it, so it needs another snapshot: %s",
-				m.Leader, l.replica.State().LogEnd, slowRemedy)
+			l.stall(StallLogDeleted, "leader %d deleted the log from offset %d before this node had fetched it, "+
+				"so it needs another snapshot: %s",
+				m.Leader, st.replica.State().LogEnd, slowRemedy)
 		}
 		monitor.installed = false
-	default:
-		monitor.lost = 0
-		n.endStall(false)
-		if monitor.installed && m.HighWatermark <= l.replica.State().LogEnd+recordsOf(m) {
+	default: // records = 0
+		l.endStall(anyProgress)
+		if monitor.installed && m.HighWatermark <= st.replica.State().LogEnd+recordsOf(m) {
 			monitor.installed = false
 		}
 	}
@@ -147,14 +158,15 @@ func recordsOf(m *core.Message) (count core.Offset) {
 // Lost records that a connection to a peer ended before the response to its fetch had
 // arrived. It counts only if the leader accepted that connection: the leader probe explains a leader
 // that is down or unreachable.
-func (l *stepper) Lost(c *peers.Conn, cause error) {
-	s := l.replica.State()
+func (st *stepper) Lost(c *peers.Conn, cause error) {
+	s := st.replica.State()
 	if !c.Fetching() || c.Peer != s.Leader {
 		return
 	}
-	l.stalls.lost++
-	if l.stalls.lost >= lostResponses {
-		l.stall(StallResponseLost, "leader %d at %s accepts connections, but the last %d fetches failed (%v): check the leader's log, and the network for packet loss and MTU problems",
-			c.Peer, c.Addr, l.stalls.lost, cause)
+	st.stalls.lost++
+	if st.stalls.lost >= lostResponses {
+		st.stall(StallResponseLost, "leader %d at %s accepts connections, but the last %d fetches failed (%v): "+
+			"check the leader's log, and the network for packet loss and MTU problems",
+			c.Peer, c.Addr, st.stalls.lost, cause)
 	}
 }

@@ -10,6 +10,9 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
+// The loop passes each event to the node's recorder, with the ids that only the wire has. A recording, and each of its segments,
+// begins between two steps with a checkpoint: an event with the replica's whole state.
+
 // tracing is the loop's part of a recording.
 type tracing struct {
 	on    bool       // the replica emits events
@@ -42,8 +45,8 @@ func (a *inboundRequest) request() *event.Request {
 }
 
 // Record implements driver.Hooks.
-func (l *stepper) Record(e *event.Event) error {
-	t := &l.tracing
+func (st *stepper) Record(e *event.Event) error {
+	t := &st.tracing
 	t.entry = event.Entry{Event: e, Millis: int64(t.now)}
 	if e.Recv != nil && !e.Recv.Response {
 		on := t.received
@@ -54,22 +57,22 @@ func (l *stepper) Record(e *event.Event) error {
 			t.entry.Request = on.request()
 		}
 	}
-	l.cfg.Recorder.Record(&t.entry)
+	st.cfg.Recorder.Record(&t.entry)
 	return nil
 }
 
 // description returns the replica's configuration for the recording.
-func (l *stepper) description() *event.Replica {
-	c := &l.cfg.Core
+func (st *stepper) description() *event.Replica {
+	c := &st.cfg.Core
 	d := &event.Replica{
-		Dir: c.Directory.String(), Inc: l.cfg.Incarnation, Conns: l.tracing.conns, Cluster: l.cfg.Codec.Cluster(),
-		PreVote: c.PreVote, FetchTimeout: int64(c.FetchTimeout), Committed: int64(l.known),
+		Dir: c.Directory.String(), Inc: st.cfg.Incarnation, Conns: st.tracing.conns, Cluster: st.cfg.Codec.Cluster(),
+		PreVote: c.PreVote, FetchTimeout: int64(c.FetchTimeout), Committed: int64(st.knownCommitted),
 	}
-	d.Discovers = l.cfg.Discover && d.Cluster == ""
+	d.Discovers = st.cfg.Discover && d.Cluster == ""
 	for _, v := range c.Voters {
 		d.Voters = append(d.Voters, int32(v.ID))
 	}
-	_, observers, _ := l.replica.Describe(l.tracing.now)
+	_, observers, _ := st.replica.Describe(st.tracing.now)
 	for _, o := range observers {
 		observer := event.Observer{ID: int32(o.Key.ID), Dir: o.Key.Directory.String(), End: int64(o.End)}
 		d.Observers = append(d.Observers, observer)
@@ -78,9 +81,9 @@ func (l *stepper) description() *event.Replica {
 }
 
 // firstDescription is description at the start, with what a repair has done before that.
-func (l *stepper) firstDescription() *event.Replica {
-	d, s := l.description(), l.replica.State()
-	d.Patched = l.cfg.Repaired
+func (st *stepper) firstDescription() *event.Replica {
+	d, s := st.description(), st.replica.State()
+	d.Patched = st.cfg.Repaired
 	if d.Patched && s.Floor != (core.Position{}) {
 		asksEnd := s.Floor == core.Position{End: core.Beyond, Epoch: s.Epoch}
 		d.LoseRecords = &event.LoseRecords{Remaining: int64(s.LogEnd), KnowsEnd: !asksEnd}
@@ -90,34 +93,34 @@ func (l *stepper) firstDescription() *event.Replica {
 
 // checkpoint begins a segment of the recording between two steps, if one is due and the replica's state allows it.
 // An error is one of the log.
-func (l *stepper) checkpoint() error {
-	if !l.cfg.Recorder.Due() || !l.replica.Attachable() {
+func (st *stepper) checkpoint() error {
+	if !st.cfg.Recorder.Due() || !st.replica.Attachable() {
 		return nil
 	}
-	e, err := l.cfg.Driver.Checkpoint(l.replica)
+	e, err := st.cfg.Driver.Checkpoint(st.replica)
 	if err != nil {
 		return err
 	}
-	l.tracing.on = true
-	l.cfg.Recorder.Checkpoint(l.description(), &event.Entry{Event: e, Millis: int64(l.tracing.now)})
+	st.tracing.on = true
+	st.cfg.Recorder.Checkpoint(st.description(), &event.Entry{Event: e, Millis: int64(st.tracing.now)})
 	return nil
 }
 
 // StartTrace starts recording to a new file. See node.Node.StartTrace.
-func (n *Loop) StartTrace(ctx context.Context, path string) (err error) {
-	if n.group.Stopped() {
+func (l *Loop) StartTrace(ctx context.Context, path string) (err error) {
+	if l.group.Stopped() {
 		return lifecycle.ErrStopped
 	}
-	if err := n.cfg.Recorder.StartNew(path); err != nil {
+	if err := l.cfg.Recorder.StartNew(path); err != nil {
 		return err
 	}
-	for err == nil {
+	for err == nil { // a truncation or a verification delays the checkpoint for a moment
 		on := false
-		if !n.ask(func(l *stepper) { err = l.checkpoint(); on = l.tracing.on }) {
+		if !l.ask(func(st *stepper) { err = st.checkpoint(); on = st.tracing.on }) {
 			err = lifecycle.ErrStopped
 		}
 		if on {
-			n.group.Log().Info("recording a trace", "node", n.id, "file", path)
+			l.group.Log().Info("recording a trace", "node", l.id, "file", path)
 			return nil
 		}
 		select {
@@ -126,26 +129,26 @@ func (n *Loop) StartTrace(ctx context.Context, path string) (err error) {
 		case <-time.After(time.Millisecond):
 		}
 	}
-	n.StopTrace() // the first error is the one to report
+	l.StopTrace() // the first error is the one to report
 	return err
 }
 
 // StopTrace ends the recording. See node.Node.StopTrace.
-func (n *Loop) StopTrace() error {
-	status := n.cfg.Recorder.Status()
-	running := n.ask(func(l *stepper) {
-		if l.tracing.on {
-			l.cfg.Driver.Detach(l.replica, l) // without this event, the recording ends like that of a killed process
+func (l *Loop) StopTrace() error {
+	status := l.cfg.Recorder.Status()
+	running := l.ask(func(st *stepper) {
+		if st.tracing.on {
+			st.cfg.Driver.Detach(st.replica, st) // without this event, the recording ends like that of a killed process
 		}
-		l.tracing.on = false
-		l.cfg.Recorder.Seal()
+		st.tracing.on = false
+		st.cfg.Recorder.Seal()
 	})
-	err := n.cfg.Recorder.Stop()
+	err := l.cfg.Recorder.Stop()
 	if !running {
 		return lifecycle.ErrStopped
 	}
 	if err != recording.ErrOff {
-		n.group.Log().Info("stopped recording a trace", "node", n.id, "file", status.Path, "events", status.Events)
+		l.group.Log().Info("stopped recording a trace", "node", l.id, "file", status.Path, "events", status.Events)
 	}
 	return err
 }

@@ -1,129 +1,121 @@
 package loop
 
-import (
-	"time"
+import "github.com/quorate/quorate/impl/node/internal/lifecycle"
 
-	"github.com/quorate/quorate/impl/core"
-	"github.com/quorate/quorate/impl/node/internal/lifecycle"
-)
-
-// Between steps, the stepper is parked in a channel. A goroutine with an input takes the stepper, runs the step and
-// puts it back, which avoids waking another goroutine. Clients delegate their steps to a worker, because a step can
-// block on the disk and a client must not wait beyond its context.
+// A turn is the time for which one goroutine holds the stepper. Between turns, the stepper lies in the channel idle.
+//
+// A goroutine that brings a message takes the stepper if it is there, runs the step, and puts it back. So a fetch is read,
+// counted and answered without waking another goroutine. If the stepper is taken, the goroutine queues its input and
+// returns. Clients never take a turn: a step can block on the disk, and a client must not wait beyond its context. They
+// leave their operations to two workers, which also serve the timer.
+//
+// No input is left waiting, because each side changes first, and looks second:
+//
+//	the sender (give)                    the holder (release)
+//	1. queues its input                  a. puts the stepper back
+//	2. tries to take the stepper         b. looks at the queue, and wakes a worker if it is not empty
+//
+// If 2 fails, it has preceded a. Then b follows 1, and sees the input. If 2 succeeds, the sender is the holder.
+//
+// Appends follow the same rule with Loop.busy. Submit queues one, and wakes a worker unless busy is set. Only a holder clears
+// busy, and its b comes afterwards. A requested flush is never left either: each turn ends in flushAll or delegateFlush.
 
 // give hands an input to the loop. It returns false if the node is stopping.
-func (n *Loop) give(in input) bool {
-	done := n.turn(&in)
-	n.delegateFlush()
+func (l *Loop) give(in input) bool {
+	done := l.turn(&in)
+	l.delegateFlush()
 	if done {
 		return true
 	}
 	select {
-	case n.inputs <- in:
-		n.turn(nil) // the previous holder may have missed this input
-		n.delegateFlush()
+	case l.inputs <- in:
+		l.turn(nil) // the previous holder may have left before the input was queued
+		l.delegateFlush()
 		return true
-	case <-n.group.Ctx.Done():
+	case <-l.group.Ctx.Done():
 		return false
 	}
 }
 
-// turn runs the queued steps if the loop is idle. It starts with the input in, unless other inputs are already
-// queued. The caller must then perform or delegate any requested flush.
-func (n *Loop) turn(in *input) (done bool) {
+// turn runs the queued steps if the stepper is idle. It reports whether it has also run in, which may be nil. The caller
+// must then perform or delegate any requested flush.
+func (l *Loop) turn(in *input) (done bool) {
 	select {
-	case l := <-n.idle:
-		done = in != nil && len(n.inputs) == 0
+	case st := <-l.idle:
+		done = in != nil && len(l.inputs) == 0 // it must not overtake a queued input of its connection
 		if done {
-			l.do(func() error { return l.stepOrHold(in) })
+			st.do(func() error { return st.stepOrHold(in) })
 		}
-		l.work()
-		n.release(l)
+		st.work()
+		l.release(st)
 	default:
 	}
 	return done
 }
 
-// release returns the stepper to its channel, and wakes a worker if inputs have arrived in the meantime.
-func (n *Loop) release(l *stepper) {
-	n.idle <- l
-	if len(n.inputs) > 0 || len(n.appends) > 0 && !n.busy.Load() {
-		n.wakeWorker()
+// release ends a turn.
+func (l *Loop) release(st *stepper) {
+	l.idle <- st
+	if len(l.inputs) > 0 || len(l.appends) > 0 && !l.busy.Load() {
+		l.wakeWorker()
 	}
 }
 
-func (n *Loop) wakeWorker() { lifecycle.Signal(n.wake) }
+// wakeWorker makes a worker take a turn after this call. If none is free, the signal stays in its channel.
+func (l *Loop) wakeWorker() { lifecycle.Signal(l.wake) }
 
 // worker runs timers, client operations and flushes until the node stops. There are two workers, because
-// one may be flushing.
-func (n *Loop) worker() {
-	for !n.group.Stopped() {
+// one may be flushing. Unlike a sender, a worker waits for the stepper.
+func (l *Loop) worker() {
+	for !l.group.Stopped() {
 		step := func(*stepper) error { return nil }
 		select {
-		case <-n.wake:
-		case op := <-n.ops:
-			step = func(l *stepper) error { return l.submitted(op) }
-		case ask := <-n.asks:
-			step = func(l *stepper) error { ask(l); return nil }
-		case <-n.timer.C:
+		case <-l.wake: // only for the queues, or a flush
+		case op := <-l.ops:
+			step = func(st *stepper) error { return st.submitted(op) }
+		case ask := <-l.asks:
+			step = func(st *stepper) error { ask(st); return nil }
+		case <-l.timer.C:
 			step = (*stepper).tick
-		case <-n.resigns:
+		case <-l.resigns:
 			step = (*stepper).resign
-		case <-n.stepsDown:
+		case <-l.stepsDown:
 			step = (*stepper).stepDown
-		case <-n.group.Ctx.Done():
+		case <-l.group.Ctx.Done():
 			return
 		}
 		select {
-		case l := <-n.idle:
-			l.do(func() error { return step(l) })
-			l.work()
-			n.release(l)
-		case <-n.Ended:
+		case st := <-l.idle:
+			st.do(func() error { return step(st) })
+			st.work()
+			l.release(st)
+		case <-l.Ended:
 			return
 		}
-		n.flushAll()
+		l.flushAll()
 	}
 }
 
-// maxStepsPerTurn limits the steps in one turn, so that other goroutines can run the loop.
+// maxStepsPerTurn ends a turn under steady load, so that its holder can return to its own connection or flush.
 const maxStepsPerTurn = 16
 
-// work runs the queued steps.
-func (l *stepper) work() {
+// work runs queued steps. If it leaves any, release wakes a worker for them.
+func (st *stepper) work() {
 	for range maxStepsPerTurn {
-		appends := l.appends
-		if l.busy.Load() {
-			appends = nil
+		appends := st.appends
+		if st.busy.Load() {
+			appends = nil // never ready
 		}
-		if len(l.inputs)+len(appends) == 0 || l.group.Stopped() {
+		if len(st.inputs)+len(appends) == 0 || st.group.Stopped() {
 			return
 		}
 		select {
-		case in := <-l.inputs:
-			l.do(func() error { return l.stepOrHold(&in) })
+		case in := <-st.inputs:
+			st.do(func() error { return st.stepOrHold(&in) })
 		case op := <-appends:
-			l.settle(l.append(op)) // even after a stop: a dequeued operation must be completed
+			st.settle(st.append(op)) // even after a stop: a dequeued operation must be completed
 		default:
 			return
 		}
 	}
 }
-
-// tick delivers InputTick to the core if a timer is due.
-func (l *stepper) tick() error {
-	l.fires = 0
-	if time.Since(l.cfg.Start) < l.due {
-		return nil
-	}
-	return l.step(&input{})
-}
-
-// resign begins a clean stop.
-func (l *stepper) resign() error {
-	l.closing.Store(true)
-	l.resigned, l.deadline = true, time.Now().Add(closeTimeout)
-	return l.stepDown()
-}
-
-func (l *stepper) stepDown() error { return l.step(&input{Input: core.Input{Kind: core.InputResign}}) }

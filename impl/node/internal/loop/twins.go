@@ -46,27 +46,27 @@ type twin struct {
 }
 
 // Twin returns a voter for which two processes have sent messages within the last d.
-func (n *Loop) Twin(d time.Duration) (core.ReplicaID, bool) {
-	if t := n.twins.found.Load(); t != nil && time.Since(t.at) < d {
+func (l *Loop) Twin(d time.Duration) (core.ReplicaID, bool) {
+	if t := l.twins.found.Load(); t != nil && time.Since(t.at) < d {
 		return t.voter, true
 	}
 	return core.NoReplica, false
 }
 
 // watchSender passes the sender of a voter's message to the monitor.
-func (l *stepper) watchSender(in *input, now core.Ticks) {
-	m, s := in.Message, l.replica.State()
+func (st *stepper) watchSender(in *input, now core.Ticks) {
+	m, s := in.Message, st.replica.State()
 	request := in.Kind == core.InputRequest
 	switch {
 	case s.Role == core.Leader && request && m.Kind == core.Fetch:
-		if v, votes := l.voterSet.Find(m.From.ID); votes && (v.Key == m.From || v.Key.Directory == core.DirectoryID{}) {
-			l.twins.note(m.From.ID, s.Epoch, senderOf(in), now, l.cfg.Core.FetchTimeout)
+		if v, votes := st.voterSet.Find(m.From.ID); votes && (v.Key == m.From || v.Key.Directory == core.DirectoryID{}) {
+			st.twins.note(m.From.ID, s.Epoch, senderOf(in), now, st.cfg.Core.FetchTimeout)
 		}
 	case s.Role != core.Follower:
 	case request && m.Kind == core.Vote && m.From.ID == s.Leader:
-		l.twins.note(s.Leader, s.Epoch, standingLeader, now, l.cfg.Core.FetchTimeout)
+		st.twins.note(s.Leader, s.Epoch, standingLeader, now, st.cfg.Core.FetchTimeout)
 	case !request && m.Kind == core.Fetch && m.Error == core.None && in.Peer == s.Leader:
-		l.twins.note(s.Leader, s.Epoch, answeringLeader, now, l.cfg.Core.FetchTimeout)
+		st.twins.note(s.Leader, s.Epoch, answeringLeader, now, st.cfg.Core.FetchTimeout)
 	}
 }
 
@@ -77,9 +77,10 @@ func senderOf(in *input) sender {
 	return sender{in.link.Conn.Inc, in.link.Conn.N / event.ConnsPerProcess}
 }
 
+// note counts a return if a voter's message comes from its previous sender, after one from another.
 func (m *twinMonitor) note(voter core.ReplicaID, epoch core.Epoch, from sender, now, fetchTimeout core.Ticks) {
 	if len(m.voters) > 0 && m.voters[0].epoch != epoch {
-		m.voters = m.voters[:0]
+		m.voters = m.voters[:0] // all entries are of one epoch
 	}
 	i := slices.IndexFunc(m.voters, func(s senders) bool { return s.voter == voter })
 	if i < 0 {
@@ -91,9 +92,10 @@ func (m *twinMonitor) note(voter core.ReplicaID, epoch core.Epoch, from sender, 
 		return
 	}
 	if from != s.previous {
-		s.returns = 0
+		s.returns = 0 // a third sender: the voter has restarted or reconnected
 	} else if now-s.returned >= fetchTimeout/4 { // a burst of delayed requests counts once
-		s.returns, s.returned = s.returns+1, now
+		s.returns++
+		s.returned = now
 	}
 	s.latest, s.previous = from, s.latest
 	if s.returns >= twinReturns {

@@ -14,17 +14,18 @@ type Unreached struct {
 }
 
 // Unreached returns the voters to which this leader cannot connect, or nil. It does not wait for a step.
-func (n *Loop) Unreached() *Unreached { return n.unreached.Load() }
+func (l *Loop) Unreached() *Unreached { return l.unreached.Load() }
 
-func (l *stepper) publishUnreached() {
-	voters, was := l.replica.UnreachedVoters(), l.unreached.Load()
+// publishUnreached follows each step. It allocates only if the voters have changed, and keeps Since while any is unreached.
+func (st *stepper) publishUnreached() {
+	voters, was := st.replica.UnreachedVoters(), st.unreached.Load()
 	switch {
 	case was == nil && voters == nil:
 	case was == nil:
-		l.unreached.Store(&Unreached{voters, time.Now()})
+		st.unreached.Store(&Unreached{voters, time.Now()})
 	case voters == nil:
-		l.unreached.Store(nil)
+		st.unreached.Store(nil)
 	case !slices.Equal(voters, was.Voters):
-		l.unreached.Store(&Unreached{voters, was.Since})
+		st.unreached.Store(&Unreached{voters, was.Since})
 	}
 }
