@@ -23,7 +23,7 @@
 // represents all such orders. A message that is never received counts as lost.
 //
 // The package does not depend on the recorded implementation. Harmless differences from the specification are
-// tolerated and counted. Differences in internal/step/conform.go justifies each.
+// tolerated and counted. Differences in internal/step/tolerated.go justifies each.
 //
 // # Traces that need a search
 //

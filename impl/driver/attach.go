@@ -9,6 +9,9 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
+// A recording that begins while a replica runs starts with an event that has its whole state. The core supplies that, except for
+// the log's records, which the driver adds as runs: each is a number of records of one epoch and kind.
+
 // Records holds the record runs of the log from Start to End.
 type Records struct {
 	Start, End int64
@@ -51,7 +54,8 @@ func (d *Driver) Attach(r *core.Replica, known Records, h Hooks) (err error) {
 			r.Trace(false)
 		}
 	}()
-	d.seq, d.changed, d.hasSaved = 0, false, false
+	d.seq = 0
+	d.changed, d.hasSaved = false, false
 	d.recordedEnd = e.State.LogEnd
 	if err := d.attachRecords(e, known); err != nil {
 		return err
@@ -63,8 +67,9 @@ func (d *Driver) Attach(r *core.Replica, known Records, h Hooks) (err error) {
 // between two steps, if the replica is attachable.
 func (d *Driver) Checkpoint(r *core.Replica) (*event.Event, error) {
 	e := r.Attach()
-	d.changed, d.hasSaved, d.recordedEnd = false, false, e.State.LogEnd
-	var voterSets []int64
+	d.changed, d.hasSaved = false, false
+	d.recordedEnd = e.State.LogEnd
+	var voterSets []int64 // the offsets of those in the log, from the last to the first
 	for set := r.VoterSet(); set.Offset >= core.Offset(e.State.LogStart); set = r.VoterSetAt(set.Offset) {
 		voterSets = append(voterSets, int64(set.Offset))
 	}
@@ -106,7 +111,7 @@ func (d *Driver) outline(e *event.Event, voterSets []int64) error {
 	var span log.Span
 	var runs []event.Run
 	for _, stop := range stops {
-		for at < stop {
+		for at < stop { // read one batch at a time
 			if err := d.log.Read(&span, at, 1, end); err != nil {
 				return fmt.Errorf("records from offset %d: %w", at, err)
 			}
@@ -117,6 +122,7 @@ func (d *Driver) outline(e *event.Event, voterSets []int64) error {
 				runs = event.AppendRun(runs, run)
 			}
 			at = span.End
+			// After a batch of data, there is only data of the same epoch until the next stop.
 			if last := &runs[len(runs)-1]; last.Kind == event.Data && at < stop {
 				last.Count += stop - at
 				at = stop
@@ -149,7 +155,7 @@ func (d *Driver) recordMarker(e *event.Event, h Hooks) error {
 // attachRecords adds the log's records to the first event of a recording.
 func (d *Driver) attachRecords(e *event.Event, known Records) error {
 	start, end := d.log.StartOffset(), d.log.EndOffset()
-	if known.Start != start || known.End < start || known.End > end {
+	if isOutdated := known.Start != start || known.End < start || known.End > end; isOutdated {
 		known = Records{Start: start, End: start}
 	}
 	if err := d.read(&known, end); err != nil {

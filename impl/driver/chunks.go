@@ -11,6 +11,9 @@ import (
 	"github.com/quorate/quorate/impl/snapshot"
 )
 
+// The bytes of a FetchSnapshot response come from the chunk that was read ahead, or else from the file. The core sends only what
+// lies within a stored snapshot, so a file that is missing or too short is damaged.
+
 // chunk is a part of a snapshot that was read ahead of its request's step.
 type chunk struct {
 	id       core.SnapshotID

@@ -38,7 +38,10 @@ func (d *Driver) restoreCommitted() (restored []string, err error) {
 	d.noted.mu.Lock()
 	defer d.noted.mu.Unlock()
 	below, err := ReadCommitted(d.snap.fsys, d.dir)
-	if err == nil && below == d.noted.below || err != nil && !errors.Is(err, smallfile.ErrDamaged) {
+	switch {
+	case err == nil && below == d.noted.below:
+		return nil, nil
+	case err != nil && !errors.Is(err, smallfile.ErrDamaged): // the call has failed, and the file may be intact
 		return nil, err
 	}
 	return []string{path.Join(d.dir, CommittedFile)}, WriteCommitted(d.snap.fsys, d.dir, int64(d.noted.below))

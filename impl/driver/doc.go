@@ -1,7 +1,7 @@
 // Package driver executes the effects of a replica core. It turns the ordered Ops of a Step into writes to the log
 // and the quorum state, completed trace events, and messages.
 //
-// Read [Open], [Driver.Apply] and [Hooks]. A caller's loop is
+// Read [Open] (open.go), [Driver.Apply] (driver.go) and [Hooks]. A caller's loop is
 //
 //	d, err := driver.Open(fsys, dir, cfg)
 //	replica, err := core.New(cfg.Core, d.Disk(), now, &out)

@@ -15,6 +15,9 @@ import (
 	"github.com/quorate/quorate/impl/snapshot"
 )
 
+// The voters of a static quorum are only in its configuration, where an edit could create a majority that lacks committed
+// records. The quorum-state file lists the voters of the last run, so a start can compare the two.
+
 // VotersError reports that the configured voters of a static quorum differ from those in the directory.
 // Nothing was changed.
 type VotersError struct {
@@ -32,12 +35,14 @@ func (e *VotersError) Unsafe() bool {
 
 func (e *VotersError) Error() string {
 	if len(e.Configured) == 0 {
-		return fmt.Sprintf("%s: the directory belongs to a static quorum with voters %s, but no voters are configured: configure them, or no leader can be elected", e.File, IDs(e.Disk))
+		return fmt.Sprintf("%s: the directory belongs to a static quorum with voters %s, but no voters are configured: "+
+			"configure them, or no leader can be elected", e.File, IDs(e.Disk))
 	}
 	if !e.Unsafe() {
 		return fmt.Sprintf("%s: the voters were %s, and are configured as %s", e.File, IDs(e.Disk), IDs(e.Configured))
 	}
-	return fmt.Sprintf("%s: the voters were %s, and are configured as %s: a majority of the new voters may lack committed records, which would be lost",
+	return fmt.Sprintf("%s: the voters were %s, and are configured as %s: "+
+		"a majority of the new voters may lack committed records, which would be lost",
 		e.File, IDs(e.Disk), IDs(e.Configured))
 }
 
@@ -73,7 +78,8 @@ func CheckVoters(fsys fs.FS, dir string, id core.ReplicaID, configured []core.Re
 		e.Disk = append(e.Disk, core.ReplicaID(id))
 	}
 	slices.Sort(e.Disk)
-	if slices.Equal(e.Disk, e.Configured) || !slices.Contains(e.Disk, id) && !slices.Contains(configured, id) {
+	isObserver := !slices.Contains(e.Disk, id) && !slices.Contains(configured, id)
+	if isObserver || slices.Equal(e.Disk, e.Configured) {
 		return nil
 	}
 	for _, dynamic := range []func(fs.FS, string) (bool, error){IsDynamic, hasVoterSets} {
@@ -88,7 +94,8 @@ func CheckVoters(fsys fs.FS, dir string, id core.ReplicaID, configured []core.Re
 // changes nothing.
 func IsDynamic(fsys fs.FS, dir string) (bool, error) {
 	if b, err := fs.ReadFile(fsys, path.Join(dir, quorumstate.FileName)); err == nil {
-		if _, version, err := quorumstate.Decode(b); err != nil || version == 1 {
+		const dynamicVersion = 1 // of the file's format
+		if _, version, err := quorumstate.Decode(b); err != nil || version == dynamicVersion {
 			return err == nil, err
 		}
 	} else if fs.IsInconclusive(err) {

@@ -73,8 +73,10 @@ func checkRecovery(fsys fs.FS, dir string, l *log.Log, committed int64, willLoad
 		// The log is about to be emptied. That completes an installation, which only replaces a log
 		// whose committed records all precede the snapshot's last one.
 		last := min(max(committed, start), latest.End) - 1
-		if epoch, ok := l.EpochOf(last); ok && (last == latest.End-1 || epoch > latest.Epoch) {
-			return l.CorruptAt(last, fmt.Sprintf("the committed record has epoch %d, which contradicts the snapshot %s", epoch, path.Join(dir, latest.FileName())))
+		isSnapshotsLast := last == latest.End-1 // the log does not contain the snapshot, so the epochs differ there
+		if epoch, ok := l.EpochOf(last); ok && (isSnapshotsLast || epoch > latest.Epoch) {
+			return l.CorruptAt(last, fmt.Sprintf("the committed record has epoch %d, which contradicts the snapshot %s",
+				epoch, path.Join(dir, latest.FileName())))
 		}
 	}
 	// The state is loaded from the latest snapshot, and the log will start at the first one.

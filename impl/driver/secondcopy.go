@@ -12,6 +12,12 @@ import (
 	"github.com/quorate/quorate/impl/quorumstate"
 )
 
+// quorum-state has no checksum, and a node that loses it could vote twice. So the election state is also kept in replica-state,
+// from which a start or a running node restores it. That file also notes an offset that is committed, and after a clean stop
+// the end of the log, so that a log which has lost its end is recognized.
+//
+// Invariant: replica-state never has an older election state than quorum-state.
+
 // secondCopy mirrors the file replica-state, for [Config].SecondCopy.
 type secondCopy struct {
 	mu    iolock.Mutex    // held while that file or quorum-state is read or written
@@ -36,8 +42,11 @@ func (d *Driver) saveElection(e quorumstate.Election, version int16) (err error)
 		saveCopy = func() error { return d.writeState(state) }
 	}
 	d.store.UseVersion(version)
-	if err := d.store.SaveAfter(e, saveCopy); err != nil || e.Floor != (quorumstate.Floor{}) {
+	if err := d.store.SaveAfter(e, saveCopy); err != nil {
 		return err
+	}
+	if hasFloor := e.Floor != (quorumstate.Floor{}); hasFloor {
+		return nil // a release that does not know floors must still refuse this directory
 	}
 	return d.clearFormerPlace()
 }
@@ -65,7 +74,7 @@ func (d *Driver) writeState(state smallfile.State) error {
 	return smallfile.Overwrite(d.snap.fsys, d.secondCopyName(), state.Encode())
 }
 
-// copyCommitted adds the first committed offset of each epoch to the second copy.
+// copyCommitted adds the first committed offset of each epoch to the second copy. Later ones would cost a flush each.
 func (d *Driver) copyCommitted(below int64) error {
 	epoch, _ := d.log.EpochOf(below - 1)
 	d.second.mu.Lock()

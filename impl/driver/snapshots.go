@@ -16,6 +16,17 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
+// A received snapshot replaces the log in four steps. After a crash, the directory has the old log, or all that it needs for
+// the new one:
+//
+//	step                                           after a crash, Open
+//	receive: append chunks to a partial file       deletes that file
+//	VerifySnapshot: validate and flush it          deletes that file
+//	install: rename it durably                     empties the log
+//	install: empty the log, delete old snapshots   finishes that
+//
+// Invariant: records leave the log only after a durable snapshot covers them, or shows that they were never committed.
+
 // ErrBadSnapshot means that a received snapshot is invalid.
 var ErrBadSnapshot = errors.New("snapshot is invalid")
 
@@ -38,38 +49,23 @@ func loaded(id snapshot.ID) core.SnapshotID {
 	return core.SnapshotID{End: core.Offset(id.End), Epoch: core.Epoch(id.Epoch)}
 }
 
-// openSnapshots adds the directory's snapshots to DiskState. It also finishes work that a crash
-// interrupted: emptying the log after a snapshot was installed, and deleting files after the log start
-// moved. (KafkaMetadataLog.recoverSnapshots, truncateToLatestSnapshot)
+// openSnapshots adds the directory's snapshots to DiskState, after it has finished what a crash may have interrupted.
+// (KafkaMetadataLog.recoverSnapshots, truncateToLatestSnapshot)
 func (d *Driver) openSnapshots() error {
-	names, err := d.snap.fsys.List(d.dir)
+	ids, err := d.listSnapshots()
 	if err != nil {
 		return err
-	}
-	var ids []snapshot.ID
-	if slices.ContainsFunc(names, func(name string) bool { return strings.Contains(name, ".checkpoint") }) {
-		if ids, err = snapshot.Recover(d.snap.fsys, d.dir); err != nil {
-			return err
-		}
-	}
-	if len(ids) > 0 && ids[0].End == 0 {
-		// The zero checkpoint (KIP-1170) is not a snapshot of the replica. It is deleted once the log
-		// start has moved.
-		if d.log.StartOffset() > 0 {
-			if err := d.deleteSnapshot(ids[0]); err != nil {
-				return err
-			}
-		}
-		ids = ids[1:]
 	}
 	if ids, err = d.dropUnwanted(ids); err != nil {
 		return err
 	}
+	// An installation: the snapshot has its name, but the log is still the old one.
 	if n := len(ids); n > 0 && !contains(d.log, ids[n-1]) {
 		if err := d.reset(ids[n-1]); err != nil {
 			return err
 		}
 	}
+	// A move of the log start: the earlier snapshots are still there.
 	start := d.log.StartOffset()
 	for _, id := range snapshot.Stale(ids, start) {
 		if err := snapshot.Delete(d.snap.fsys, d.dir, id); err != nil {
@@ -79,7 +75,7 @@ func (d *Driver) openSnapshots() error {
 	}
 	d.rebased = start > 0 && isRebased(d.log) // only the start that was read from the disk shows that
 	if start > 0 && len(ids) > 0 && ids[0].End > start {
-		// Kafka's log starts at a segment boundary, which is often before the snapshot.
+		// Kafka's log starts at a segment boundary, which is often before the snapshot. The core's starts at a snapshot.
 		if err := d.log.AdvanceStart(ids[0].End, ids[0].Epoch); err != nil {
 			return err
 		}
@@ -96,6 +92,27 @@ func (d *Driver) openSnapshots() error {
 		}
 	}
 	return nil
+}
+
+// listSnapshots returns the replica's snapshots in ascending order, and deletes partial files. The zero checkpoint
+// (KIP-1170) is not one of them. It is deleted once the log start has moved.
+func (d *Driver) listSnapshots() (ids []snapshot.ID, err error) {
+	names, err := d.snap.fsys.List(d.dir)
+	if err != nil {
+		return nil, err
+	}
+	if slices.ContainsFunc(names, func(name string) bool { return strings.Contains(name, ".checkpoint") }) {
+		if ids, err = snapshot.Recover(d.snap.fsys, d.dir); err != nil {
+			return nil, err
+		}
+	}
+	if hasZero := len(ids) > 0 && ids[0].End == 0; !hasZero {
+		return ids, nil
+	}
+	if d.log.StartOffset() > 0 {
+		err = d.deleteSnapshot(ids[0])
+	}
+	return ids[1:], err
 }
 
 // contains reports whether a log has the last record of a snapshot, or starts after it.

@@ -8,6 +8,9 @@ import (
 	"github.com/quorate/quorate/impl/snapshot"
 )
 
+// The log start moves in this order: the new start is durable, the log uses it, and the files before it are deleted. So no crash
+// leaves a log that starts at a deleted file. A caller may do the first and last part outside the step, or leave all to advance.
+
 // SaveStart makes a new log start durable ahead of its InputAdvanceLogStart, whose step then does not touch the disk.
 // The replica must hold the snapshot. The caller must pass that input next, and call [Driver.DeleteOld] after its step.
 // After a crash in between, the log has the new start.
@@ -22,7 +25,7 @@ func (d *Driver) advance(op *core.Op) error {
 		return err
 	}
 	if d.log.UseSavedStart(id.End) {
-		return nil
+		return nil // the caller deletes the files
 	}
 	if err := d.log.AdvanceStart(id.End, id.Epoch); err != nil {
 		return err

@@ -10,6 +10,9 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
+// A simulated crash can stop Apply after an action has changed the disk, but before its event is recorded. The validator would
+// then see a disk that no event explains. This file lets the simulator reconstruct that event. A real node does not use it.
+
 // stop keeps the ops of the interrupted action, up to its event, for Unrecorded.
 func (d *Driver) stop(ops []core.Op, link Link) {
 	d.pending, d.pendingLink = nil, link
@@ -80,6 +83,7 @@ func (d *Driver) Unrecorded(scratch fs.FS) (*Unrecorded, error) {
 	return u, nil
 }
 
+// redo cuts the scratch log back to the end in the last event, and repeats the action's changes on it.
 func (d *Driver) redo(recorded int64, ops []*core.Op) error {
 	if len(ops) == 1 && ops[0].Kind == core.OpInstallSnapshot {
 		return d.redoInstall(ops[0])
@@ -90,7 +94,7 @@ func (d *Driver) redo(recorded int64, ops []*core.Op) error {
 	if err := d.log.Flush(); err != nil {
 		return err
 	}
-	if d.log.EndOffset() < recorded {
+	if d.log.EndOffset() < recorded { // only the action itself can have shortened it
 		return d.redoCut(recorded, ops)
 	}
 	for _, op := range ops {

@@ -71,7 +71,7 @@ func dynamicSet(set []core.Voter) []log.ControlRecord {
 // openVoterSets adds the voter set at the log start and the sets in the log to DiskState.
 // (KRaftControlRecordStateMachine.updateState)
 func (d *Driver) openVoterSets() error {
-	before, offset := snapshot.ID{}, core.ZeroCheckpoint
+	before, offset := snapshot.ID{}, core.ZeroCheckpoint // the snapshot that precedes the log, and the offset of its set
 	if d.disk.LogStart > 0 {
 		before, offset = stored(d.disk.Snapshots[0].ID), d.disk.LogStart-1
 	}
@@ -129,7 +129,7 @@ func (d *Driver) VerifiedVoters() []core.Voter {
 	return coreVoters(d.snap.part.Voters())
 }
 
-// controls returns the records of a control batch that holds more than a LeaderChange record.
+// controls returns the records of a control batch, or nil if it holds only a LeaderChange record.
 func controls(b log.Batch) (list []core.ControlRecord, err error) {
 	more := false
 	err = b.Controls(func(r log.Record, voters []log.Voter) error {

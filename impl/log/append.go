@@ -8,6 +8,10 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
+// An append validates its batches, writes them to the last segment with one call, and only then indexes them. So a reader never
+// sees a batch that is not in the file. It does not flush. A refused append leaves the log unchanged, and a failed write
+// ends its use.
+
 // Appended is the result of an append.
 type Appended struct {
 	// Base is the offset of the first record appended, End the new end of the log.
@@ -21,7 +25,9 @@ type Appended struct {
 // AppendLeaderChange appends the control record that opens an epoch, and any further control records, as one batch.
 // The timestamp is in milliseconds since 1970. Errors: ErrNotFlushed, ErrRecords (an epoch less than the last one),
 // ErrFailed.
-func (l *Log) AppendLeaderChange(epoch int32, leader int32, voters, granting []int32, timestamp int64, more ...ControlRecord) (Appended, error) {
+func (l *Log) AppendLeaderChange(epoch int32, leader int32, voters, granting []int32, timestamp int64,
+	more ...ControlRecord,
+) (Appended, error) {
 	change := LeaderChange{Leader: leader, Voters: voters, Granting: granting}
 	l.buf = AppendLeaderChangeBatch(l.buf[:0], l.end, epoch, change, timestamp, more...)
 	return l.appendOwn(epoch)
@@ -113,14 +119,20 @@ func (l *Log) append(b []byte, isOwn bool) (Appended, error) {
 	}
 	l.written += int64(len(b))
 	done.End, done.Digest = l.end, l.digest
-	switch spare := l.tail.makeRoom(len(b), done.Base); {
-	case isOwn:
+	l.cache(b, done, isOwn)
+	return done, nil
+}
+
+// cache keeps an append in memory for its next reads. The caller must hold l.mu.
+func (l *Log) cache(b []byte, done Appended, isOwn bool) {
+	spare := l.tail.makeRoom(len(b), done.Base)
+	switch {
+	case isOwn: // the tail takes the buffer, in exchange for an old one
 		l.buf = spare
 		l.tail.add(b, done)
-	case len(b) <= largeAppend: // a copy would delay the follower's flush, and cost as much as its one read
+	case len(b) <= largeAppend: // copying a larger one would delay the follower's flush, and cost as much as its one read
 		l.tail.add(append(spare, b...), done)
 	}
-	return done, nil
 }
 
 // add records a batch that is in the file.
@@ -132,7 +144,7 @@ func (l *Log) add(seg *segment, b Batch) {
 	}
 	l.digest = chain(l.digest, b.Bytes)
 	if b.End == l.start.offset {
-		l.digest = l.start.digest // earlier records are not checked
+		l.digest = l.start.digest // the first segment may begin earlier, but only log-start has the digest up to here
 	}
 	seg.add(b, l.digest, l.cfg.IndexIntervalBytes)
 	l.end = b.End
@@ -142,14 +154,7 @@ func (l *Log) add(seg *segment, b Batch) {
 // segment first, so only the last segment can have a torn tail.
 func (l *Log) roll(n int64) error {
 	seg := l.lockedActive()
-	last, age := l.end-seg.base, int64(0)
-	if n := len(l.batches); n > 0 {
-		last = l.batches[n-1].End - seg.base
-		if first := seg.sparse.firstTime; first >= 0 { // Kafka's rule (LogSegment.shouldRoll)
-			age = l.batches[n-1].Timestamp - first
-		}
-	}
-	if seg.size == 0 || seg.size+n <= l.cfg.SegmentBytes && last <= math.MaxInt32 && age <= l.cfg.SegmentMs {
+	if !l.shouldRoll(seg, n) {
 		return nil
 	}
 	l.flushing.Lock()
@@ -175,6 +180,23 @@ func (l *Log) roll(n int64) error {
 	l.segments = append(l.segments, next)
 	l.newName, next.fresh = true, true
 	return nil
+}
+
+// shouldRoll reports whether l.batches, of n bytes, need a new segment (LogSegment.shouldRoll).
+func (l *Log) shouldRoll(seg *segment, n int64) bool {
+	if seg.size == 0 {
+		return false // an empty segment takes any append
+	}
+	end, age := l.end, int64(0)
+	if len(l.batches) > 0 {
+		last := &l.batches[len(l.batches)-1]
+		end = last.End
+		if first := seg.sparse.firstTime; first >= 0 {
+			age = last.Timestamp - first
+		}
+	}
+	exceedsIndex := end-seg.base > math.MaxInt32 // index entries have offsets of 32 bits
+	return seg.size+n > l.cfg.SegmentBytes || exceedsIndex || age > l.cfg.SegmentMs
 }
 
 const segmentSuffix = ".log"

@@ -9,6 +9,9 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
+// A batch is the unit of writing, fetching and truncating. Its checksum covers neither its base offset, its length nor its
+// epoch, so [Batches] checks the first and the last against the previous batch.
+
 // These constants describe the big-endian layout of a record batch (Apache Kafka, DefaultRecordBatch).
 const (
 	posLength      = 8  // int32: bytes after this field

@@ -60,6 +60,7 @@ func (l *Log) CheckNames() error {
 
 // RestoreFiles writes the log's small files again if they are missing or have changed, and returns their names.
 func (l *Log) RestoreFiles() (restored []string, err error) {
+	// restore reports whether it has replaced the file, and does nothing after an error. Each file is restored under its own lock.
 	restore := func(name string, content []byte) bool {
 		name = path.Join(l.dir, name)
 		if err = cmp.Or(err, l.Err()); err != nil {
@@ -76,7 +77,7 @@ func (l *Log) RestoreFiles() (restored []string, err error) {
 	restore(metadataFile, l.renderMetadata())
 	l.mu.RLock()
 	start := l.start
-	if l.pending.durable && l.pending.offset > start.offset {
+	if l.pending.durable && l.pending.offset > start.offset { // the file has the new start already
 		start = l.pending.logStart
 	}
 	l.mu.RUnlock()

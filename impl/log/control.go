@@ -5,6 +5,9 @@ import (
 	"fmt"
 )
 
+// Control records are written by the protocol itself. The key has the type, and the value is one of Kafka's messages: a version
+// of two bytes, its fields, and a section of tagged fields, which is a single 0 if there are none.
+
 // ControlType is the type of a control record (ControlRecordType).
 type ControlType int16
 
@@ -78,7 +81,8 @@ func appendControlBatch(dst []byte, base int64, epoch int32, timestamp int64, re
 // ParseSnapshotHeader decodes the value of a SnapshotHeader record. It returns the timestamp of the last record
 // that the snapshot covers, in milliseconds since 1970, or false if the value is malformed.
 func ParseSnapshotHeader(value []byte) (lastTimestamp int64, ok bool) {
-	if len(value) < 10 || binary.BigEndian.Uint16(value) != snapshotVersion || !onlyTags(value[10:]) {
+	const size = 2 + 8 // the version and the timestamp
+	if len(value) < size || binary.BigEndian.Uint16(value) != snapshotVersion || !onlyTags(value[size:]) {
 		return 0, false
 	}
 	return int64(binary.BigEndian.Uint64(value[2:])), true

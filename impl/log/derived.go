@@ -13,6 +13,10 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 )
 
+// Two small files follow from the batches: leader-epoch-checkpoint, which Kafka needs, and recovery-point. Each is written
+// after the batches that it describes are durable. So at Open they are evidence of how far the log must reach (known), and of
+// the batches' epochs, which no checksum covers (checkEpochs).
+
 const (
 	epochFile    = "leader-epoch-checkpoint"
 	metadataFile = "partition.metadata"
@@ -123,7 +127,7 @@ func (l *Log) known() int64 {
 		last := l.saved[n-1].StartOffset
 		// The entry for the start of the log may belong to an epoch without records.
 		if last > l.start.offset || l.start.offset == 0 {
-			known = max(known, last+1)
+			known = max(known, last+1) // the epoch's first record was flushed
 		}
 	}
 	return known
@@ -150,7 +154,8 @@ func (l *Log) checkEpochs() error {
 		case epochs[i] != saved[i]:
 			e, s := epochs[i], saved[i]
 			return l.CorruptAt(min(e.StartOffset, s.StartOffset),
-				fmt.Sprintf("epoch %d starts at offset %d, but %s has epoch %d at offset %d; one of the two files is damaged", e.Epoch, e.StartOffset, epochFile, s.Epoch, s.StartOffset))
+				fmt.Sprintf("epoch %d starts at offset %d, but %s has epoch %d at offset %d; one of the two files is damaged",
+					e.Epoch, e.StartOffset, epochFile, s.Epoch, s.StartOffset))
 		}
 	}
 	return nil

@@ -8,6 +8,10 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 )
 
+// A flush notes where the log ends, releases l.mu while it waits for the disk, and then raises the flushed end to the noted
+// offset. Appends go on meanwhile, and need the next flush. The batches are durable before leader-epoch-checkpoint or the
+// recovery point mentions them. A failed flush is never repeated, since the kernel may have dropped the pages.
+
 // Flush makes all earlier appends and truncations durable, together with the names of new segments and
 // leader-epoch-checkpoint. It usually costs one fsync, and more only after a new segment, a new epoch, a
 // truncation, or RecoveryPointBytes. It does nothing if nothing changed. Error: ErrFailed.
@@ -20,7 +24,8 @@ func (l *Log) Flush() error {
 // flush implements Flush. The caller must hold l.flushing.
 func (l *Log) flush() error {
 	l.mu.Lock()
-	seg, end, written, err := l.active(), l.end, l.written, l.err
+	seg, err := l.active(), l.err
+	end, written := l.end, l.written
 	truncated, newName := l.truncated, l.newName
 	var epochs []EpochStart
 	newEpochs := l.newEpochs
@@ -56,7 +61,7 @@ func (l *Log) flush() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.flushed, seg.fresh = end, false
-	if truncated {
+	if truncated { // no further truncation has happened, since that needs l.flushing
 		l.truncated = false
 	}
 	return nil
@@ -67,7 +72,7 @@ func (l *Log) syncSegment(seg *segment, newName bool) error {
 	if !newName {
 		return l.syncContent(seg)
 	}
-	if !l.cfg.DeferRecoveryPoint {
+	if !l.cfg.DeferRecoveryPoint { // only that option lets flushes overlap
 		if err := l.syncContent(seg); err != nil {
 			return err
 		}
@@ -105,6 +110,8 @@ func (l *Log) syncWithEpochs(seg *segment, newName bool, epochs []EpochStart) er
 	return l.writeEpochsAfter(epochs, nil)
 }
 
+// writeEpochsAfter replaces leader-epoch-checkpoint. first, if not nil, runs while the temporary file is written, and must
+// succeed before the rename.
 func (l *Log) writeEpochsAfter(epochs []EpochStart, first func() error) error {
 	l.listing.Lock()
 	defer l.listing.Unlock()

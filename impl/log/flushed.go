@@ -8,6 +8,9 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 )
 
+// A repair cannot open a damaged log, but must know how far it had been flushed: the node may have acknowledged that much. This
+// file reads that from the small files alone, and rewrites them once the segments are repaired.
+
 // Marks is the content of a closed log's small files.
 type Marks struct {
 	// Start is the log start, and Point the recovery point. Each is -1 if its file is damaged, and Point also if it is missing.
@@ -71,7 +74,8 @@ func ResetMarks(fsys fs.FS, dir string, start int64, epoch int32, end int64) err
 	}
 	for _, name := range names {
 		isIndex := strings.HasSuffix(name, indexSuffix) || strings.HasSuffix(name, timeIndexSuffix)
-		if isIndex || name == epochFile || name == metadataFile || name == startFile && start == 0 {
+		isDerived := isIndex || name == epochFile || name == metadataFile
+		if isDerived || name == startFile && start == 0 { // a log that starts at 0 has no such file
 			if err := fsys.Remove(path.Join(dir, name)); err != nil {
 				return err
 			}

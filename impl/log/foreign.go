@@ -10,6 +10,9 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 )
 
+// An operator may run Kafka on this directory, and then return. Kafka does not know recovery-point and log-start, so they may be
+// wrong afterwards, and Open would report damage. This file recognizes Kafka's use by files that only Kafka writes.
+
 const (
 	// producerSuffix is the suffix of Kafka's producer snapshots (%020d.snapshot). Kafka writes one whenever it
 	// opens a non-empty log.
@@ -17,6 +20,8 @@ const (
 	// kafkaIndexSize is the size in bytes of the active segment's index in Kafka, which preallocates the file and
 	// trims it when the segment is rolled (segment.index.bytes).
 	kafkaIndexSize = 10 << 20
+	// offsetDigits is the length of an offset in a file name.
+	offsetDigits = 20
 )
 
 // readForeign detects whether Kafka has used the log since the last Open. Kafka does not update
@@ -29,7 +34,7 @@ func (l *Log) readForeign(names []string) error {
 			last = name
 		}
 		stem, ok := strings.CutSuffix(name, producerSuffix)
-		if _, err := strconv.ParseInt(stem, 10, 64); ok && err == nil && len(stem) == 20 {
+		if _, err := strconv.ParseInt(stem, 10, 64); ok && err == nil && len(stem) == offsetDigits {
 			l.producers = append(l.producers, path.Join(l.dir, name))
 		}
 	}

@@ -11,6 +11,9 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 )
 
+// Kafka's .index and .timeindex files. This package never looks anything up in them. It writes them, with the bytes that Kafka
+// would, so that Kafka can take the directory over. They follow from the batches, so a wrong or missing one loses nothing.
+
 // sparse is the content of Kafka's index files for a segment. A batch gets an entry if more than
 // Config.IndexIntervalBytes were written since the last entry (LogSegment.append, LogSegment.recover).
 type sparse struct {
@@ -168,7 +171,8 @@ func (l *Log) removeIndex(seg *segment) error {
 	return nil
 }
 
-// cutIndex removes the index entries of batches that were truncated.
+// cutIndex removes the index entries of batches that were truncated. The largest timestamp may have been in one of them, so it
+// reads the headers of the batches after the last remaining entry.
 func (s *segment) cutIndex() error {
 	if s.size == 0 {
 		s.sparse = sparse{onDisk: s.sparse.onDisk}
@@ -196,14 +200,7 @@ func (s *segment) at(pos int64) int {
 // leftovers removes orphaned files: segments that an earlier process was deleting, and indexes without a segment.
 func (l *Log) leftovers(names []string) error {
 	for _, name := range names {
-		left := strings.HasSuffix(name, segmentSuffix+deletedSuffix) || strings.HasSuffix(name, indexSuffix+deletedSuffix) ||
-			strings.HasSuffix(name, timeIndexSuffix+deletedSuffix)
-		for _, suffix := range []string{indexSuffix, timeIndexSuffix} {
-			if stem, ok := strings.CutSuffix(name, suffix); ok && !l.hasSegment(stem+segmentSuffix) {
-				left = true
-			}
-		}
-		if !left {
+		if !l.isLeftover(name) {
 			continue
 		}
 		if err := l.fsys.Remove(path.Join(l.dir, name)); err != nil {
@@ -211,6 +208,16 @@ func (l *Log) leftovers(names []string) error {
 		}
 	}
 	return nil
+}
+
+func (l *Log) isLeftover(name string) bool {
+	name, isDeleted := strings.CutSuffix(name, deletedSuffix)
+	suffix := path.Ext(name)
+	isIndex := suffix == indexSuffix || suffix == timeIndexSuffix
+	if isDeleted {
+		return isIndex || suffix == segmentSuffix
+	}
+	return isIndex && !l.hasSegment(strings.TrimSuffix(name, suffix)+segmentSuffix)
 }
 
 func (l *Log) hasSegment(name string) bool {

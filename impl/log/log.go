@@ -1,7 +1,6 @@
 package log
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"sort"
@@ -105,6 +104,13 @@ type EpochStart struct {
 // Log is an open log. A single goroutine, the writer, calls the Append methods and TruncateTo. Flush may run
 // concurrently in another goroutine, so that the next batch is written while the previous one is flushed. All other
 // methods are safe for concurrent use.
+//
+// Invariants:
+//
+//   - start.offset <= flushed <= end, and all three lie between batches.
+//   - Only the last segment has records that are not durable.
+//   - No small file claims more than is durable. Flush raises them after the batches, and TruncateTo lowers them first.
+//     So Open can take a log that ends below them for damaged.
 type Log struct {
 	fsys fs.FS
 	dir  string
@@ -128,115 +134,36 @@ type Log struct {
 	// reading is shared while a segment is read, and exclusive while segments are cut or leave the log.
 	reading iolock.Mutex
 
-	mu        iolock.Mutex
-	segments  []*segment // guarded by mu; never empty; only the last segment grows
-	old       []*segment // closed segments that lie entirely below start
-	start     logStart
-	pending   pendingStart
-	adopted   bool // start was derived from a log that only Kafka has used
-	foreign   bool // Kafka has used the log since it was last opened
-	startGone bool // the file log-start is outdated
-	producers []string
-	end       int64
-	digest    uint64
-	epochs    []EpochStart
+	// mu guards the log's contents, and what the next flush has to do.
+	mu       iolock.Mutex
+	segments []*segment // never empty; only the last one grows
+	old      []*segment // closed segments that lie entirely below start
+	start    logStart
+	pending  pendingStart
+	end      int64
+	digest   uint64 // at end
+	epochs   []EpochStart
+	tail     tail
+	err      error // once set, every call returns it
+
 	flushed   int64
 	written   int64 // bytes appended since Open
 	truncated bool  // the log was truncated since the last flush
 	newName   bool  // a segment was created since the last flush
 	newEpochs bool  // leader-epoch-checkpoint is out of date
-	err       error // sticky
-	tail      tail
 
-	voterSets []VoterSet // the voter sets in the records that Open found
+	// What Open has found.
+	found                Recovered
+	voterSets            []VoterSet
+	readable, unreadable bool     // leader-epoch-checkpoint; both are false if it was missing
+	foreign              bool     // Kafka has used the log since it was last opened (foreign.go)
+	producers            []string // the files that show that
+	startGone            bool     // the file log-start is outdated
+	adopted              bool     // start was derived from a log that only Kafka has used
 
-	found Recovered // by Open
-
-	readable, unreadable bool // the state of leader-epoch-checkpoint at Open; both are false if it was missing
-
-	// Only the writer uses the following fields.
+	// Only the writer uses these, for the append in progress.
 	buf     []byte
 	batches []Batch
-}
-
-// segment is one file of batches, with an index of them in memory.
-type segment struct {
-	base  int64  // offset of its first record
-	start uint64 // digest at base
-	name  string
-	file  fs.File
-	size  int64 // total size of its batches
-	index []entry
-	// checksums has the CRC of each batch of index. As a field of entry, it would be padded to eight bytes.
-	checksums []uint32
-	// padded is the position where the padding ends. The segment has padding only if padded exceeds size.
-	padded int64
-	// fresh is set until the name of a new segment is durable.
-	fresh bool
-
-	sparse sparse // the contents of Kafka's index files
-}
-
-// entry is a batch in a segment. The batch ends where the next one starts.
-type entry struct {
-	rel    uint32 // base offset of the batch - base of the segment
-	pos    uint32
-	digest uint64 // the digest at the end of the batch
-}
-
-// find returns the index of the batch that holds an offset of the segment.
-func (s *segment) find(offset int64) int {
-	rel := offset - s.base
-	return sort.Search(len(s.index), func(i int) bool { return int64(s.index[i].rel) > rel }) - 1
-}
-
-// endPos returns where batch i ends in the file.
-func (s *segment) endPos(i int) int64 {
-	if i+1 < len(s.index) {
-		return int64(s.index[i+1].pos)
-	}
-	return s.size
-}
-
-// digestBefore returns the digest at the start of batch i.
-func (s *segment) digestBefore(i int) uint64 {
-	if i == 0 {
-		return s.start
-	}
-	return s.index[i-1].digest
-}
-
-func (s *segment) add(b Batch, digest uint64, interval int64) {
-	s.sparse.add(b.Timestamp, uint32(b.End-1-s.base), s.size, interval)
-	s.index = append(s.index, entry{rel: uint32(b.Base - s.base), pos: uint32(s.size), digest: digest})
-	s.checksums = append(s.checksums, binary.BigEndian.Uint32(b.Bytes[posCRC:]))
-	s.size += int64(len(b.Bytes))
-}
-
-// segmentOf returns the index of the segment that holds an offset.
-func (l *Log) segmentOf(offset int64) int {
-	return sort.Search(len(l.segments), func(i int) bool { return l.segments[i].base > offset }) - 1
-}
-
-// batchEnd returns the offset after batch i of segment s.
-func (l *Log) batchEnd(s, i int) int64 {
-	seg := l.segments[s]
-	switch {
-	case i+1 < len(seg.index):
-		return seg.base + int64(seg.index[i+1].rel)
-	case s+1 < len(l.segments):
-		return l.segments[s+1].base
-	}
-	return l.end
-}
-
-func (l *Log) active() *segment { return l.segments[len(l.segments)-1] }
-
-// lockedActive is active for a caller without l.mu. Even the writer needs the lock, because DeleteOld shortens the list.
-func (l *Log) lockedActive() *segment {
-	l.mu.RLock()
-	defer l.mu.RUnlock()
-	return l.active()
 }
 
 // EndOffset returns the offset that the next record will get.
@@ -419,23 +346,4 @@ func (l *Log) closeFiles() error {
 		errs = append(errs, l.point.file.Close())
 	}
 	return errors.Join(errs...)
-}
-
-// SegmentInfo describes a segment for retention decisions.
-type SegmentInfo struct {
-	// Base is the offset of its first record.
-	Base int64
-	// Size is the segment's size in bytes.
-	Size int64
-}
-
-// Segments returns the segments, oldest first.
-func (l *Log) Segments() []SegmentInfo {
-	l.mu.RLock()
-	defer l.mu.RUnlock()
-	all := make([]SegmentInfo, 0, len(l.old)+len(l.segments))
-	for _, s := range append(l.old[:len(l.old):len(l.old)], l.segments...) {
-		all = append(all, SegmentInfo{Base: s.base, Size: s.size})
-	}
-	return all
 }

@@ -68,61 +68,67 @@ func OpenChecked(fsys fs.FS, dir string, cfg Config, check func(*Log) error) (*L
 	return l, found, nil
 }
 
+// open has two phases, so that a log that is refused stays as it was: examine only reads, and restore writes.
 func (l *Log) open(check func(*Log) error) (Recovered, error) {
 	names, err := l.makeDir()
 	if err != nil {
 		return Recovered{}, err
 	}
-	if err := l.readStart(); err != nil {
-		return Recovered{}, err
-	}
-	if err := l.readPoint(); err != nil {
-		return Recovered{}, err
-	}
-	if err := l.readEpochs(); err != nil {
-		return Recovered{}, err
-	}
-	if err := l.readForeign(names); err != nil {
-		return Recovered{}, err
-	}
-	found, err := l.scan(names)
-	if err != nil {
-		return Recovered{}, err
-	}
-	if err := l.checkEpochs(); err != nil {
-		return Recovered{}, err
-	}
-	l.found = found
-	if err := l.openMetadata(false); err != nil {
+	if err := l.examine(names); err != nil {
 		return Recovered{}, err
 	}
 	if err := check(l); err != nil {
 		return Recovered{}, err
 	}
+	return l.found, l.restore(names)
+}
+
+// examine reads the small files, and then the segments, which it compares with them.
+func (l *Log) examine(names []string) (err error) {
+	for _, read := range []func() error{l.readStart, l.readPoint, l.readEpochs} {
+		if err := read(); err != nil {
+			return err
+		}
+	}
+	if err := l.readForeign(names); err != nil { // it may discard the recovery point
+		return err
+	}
+	if l.found, err = l.scan(names); err != nil {
+		return err
+	}
+	if err := l.checkEpochs(); err != nil {
+		return err
+	}
+	return l.openMetadata(false)
+}
+
+// restore makes the directory agree with what examine has found. The segments are durable before the files that describe
+// them are written, so it can be repeated after a crash at any point.
+func (l *Log) restore(names []string) error {
 	if err := l.openMetadata(true); err != nil {
-		return Recovered{}, err
+		return err
 	}
 	if err := l.forget(); err != nil {
-		return Recovered{}, err
+		return err
 	}
 	if l.start.reset {
-		return found, l.resumeReset(names)
+		return l.resumeReset(names)
 	}
-	if err := l.repair(found); err != nil {
-		return Recovered{}, err
+	if err := l.repair(l.found); err != nil {
+		return err
 	}
 	if l.adopted {
 		if err := l.writeStart(l.start); err != nil {
-			return Recovered{}, err
+			return err
 		}
 	}
 	if err := l.writeIndexes(names); err != nil {
-		return Recovered{}, err
+		return err
 	}
 	if err := l.writeDerived(); err != nil {
-		return Recovered{}, err
+		return err
 	}
-	return found, l.removeProducers()
+	return l.removeProducers()
 }
 
 // writeIndexes rebuilds the index files from the batches.
@@ -181,6 +187,7 @@ func (l *Log) openMetadata(create bool) error {
 	return nil
 }
 
+// readPoint reads recovery-point into l.point.
 func (l *Log) readPoint() error {
 	l.point.name = path.Join(l.dir, pointFile)
 	b, err := fs.ReadFile(l.fsys, l.point.name)
@@ -213,9 +220,7 @@ func (l *Log) scan(names []string) (Recovered, error) {
 		l.emptyAt(l.start)
 		return Recovered{End: l.end}, nil
 	}
-	// Kafka takes the epochs below the start out of leader-epoch-checkpoint.
-	kafka := l.point.offset < 0 && l.start.offset == 0
-	if kafka && len(bases) > 0 && bases[0] > 0 && !(len(l.saved) > 0 && l.saved[0].StartOffset < bases[0]) {
+	if l.wasTrimmedByKafka(bases) {
 		if err := l.adopt(bases[0], names); err != nil {
 			return Recovered{}, err
 		}
@@ -223,7 +228,8 @@ func (l *Log) scan(names []string) (Recovered, error) {
 	if bases, err = l.setAside(bases); err != nil {
 		return Recovered{}, err
 	}
-	if len(bases) == 0 && (l.point.offset >= 0 || len(l.saved) > 0 || l.unreadable || l.start.offset > 0) {
+	hasSmallFiles := l.point.offset >= 0 || len(l.saved) > 0 || l.unreadable || l.start.offset > 0
+	if len(bases) == 0 && hasSmallFiles {
 		// The first segment is made durable before any of these files, and is not removed before the next segment
 		// is durable.
 		return Recovered{}, &CorruptError{File: path.Join(l.dir, segmentName(l.start.offset)), Offset: l.start.offset,
@@ -239,6 +245,17 @@ func (l *Log) scan(names []string) (Recovered, error) {
 	}
 	found.End = l.end
 	return found, nil
+}
+
+// wasTrimmedByKafka reports whether Kafka has deleted the log's first segments, as opposed to their loss. Kafka writes neither a
+// recovery point nor a log start, but it takes the epochs of those segments out of leader-epoch-checkpoint.
+func (l *Log) wasTrimmedByKafka(bases []int64) bool {
+	isKafkas := l.point.offset < 0 && l.start.offset == 0
+	if !isKafkas || len(bases) == 0 || bases[0] == 0 {
+		return false
+	}
+	listsEarlierEpoch := len(l.saved) > 0 && l.saved[0].StartOffset < bases[0]
+	return !listsEarlierEpoch
 }
 
 // bases returns the base offsets in the segments' file names, in order.
@@ -278,7 +295,8 @@ func (l *Log) adopt(base int64, names []string) error {
 		defer f.Close()
 		var head [HeaderSize]byte
 		if err := readFull(f, head[:], 0); err != nil {
-			return &CorruptError{File: path.Join(l.dir, segmentName(base)), Offset: base, Reason: "the log starts here, but has neither a batch nor a snapshot that ends here"}
+			return &CorruptError{File: path.Join(l.dir, segmentName(base)), Offset: base,
+				Reason: "the log starts here, but has neither a batch nor a snapshot that ends here"}
 		}
 		epoch = max(0, int32(binary.BigEndian.Uint32(head[posEpoch:])))
 	}
@@ -323,7 +341,8 @@ func (l *Log) scanFrom(bases []int64) (found Recovered, err error) {
 		name := path.Join(l.dir, segmentName(base))
 		if base != l.end {
 			return found, &CorruptError{File: name, Offset: l.end,
-				Reason: fmt.Sprintf("segment starts at offset %d, but %s ends at offset %d: that segment has the wrong length, or a segment is missing", base, segmentName(bases[i-1]), l.end)}
+				Reason: fmt.Sprintf("segment starts at offset %d, but %s ends at offset %d: "+
+					"that segment has the wrong length, or a segment is missing", base, segmentName(bases[i-1]), l.end)}
 		}
 		seg := &segment{base: base, start: l.digest, name: name}
 		if seg.file, err = l.fsys.Open(name); err != nil {
@@ -367,7 +386,7 @@ func (l *Log) repair(found Recovered) error {
 	return nil
 }
 
-// rewriteTail writes the bytes above the recovery point over themselves.
+// rewriteTail writes the bytes above the recovery point over themselves, so that the next flush covers them (see Open).
 func (l *Log) rewriteTail(seg *segment) error {
 	pos := int64(0)
 	if i := seg.find(max(l.point.offset, 0)); i >= 0 {

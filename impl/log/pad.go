@@ -22,7 +22,8 @@ func filledWith(b []byte, c byte) bool { return bytes.Count(b, []byte{c}) == len
 // padded there, or if few batches of that size would fit. The caller must hold l.mu.
 func (l *Log) pad(seg *segment, n int64) error {
 	end, block := seg.size+n, l.cfg.PadBytes
-	if 2*n > block || end <= seg.padded || end%block == 0 {
+	isSmall := 2*n <= block // the rest of a block can hold another batch of this size
+	if !isSmall || end <= seg.padded || end%block == 0 {
 		return nil
 	}
 	// Removing the padding would cost the roll a flush of its own.
@@ -45,7 +46,7 @@ func (l *Log) flushUnpadded() error {
 		if err := seg.cut(seg.size); err != nil {
 			l.failLocked("truncate "+seg.name, err)
 		}
-		l.truncated = true
+		l.truncated = true // makes flush sync the file, although the log's end is unchanged
 	}
 	l.mu.Unlock()
 	return l.flush()

@@ -12,6 +12,9 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
+// A read finds its batches in the index under l.mu, and then copies them from the tail in memory, or reads them from the file
+// without that lock. Whatever comes from a file is validated, so that damage is never sent to another replica.
+
 // Span is the result of a read. Reusing it avoids allocations.
 type Span struct {
 	// Bytes are whole batches, as they are in the file.
@@ -135,7 +138,8 @@ func (l *Log) lastToRead(s, first, maxBytes int, upTo int64) int {
 	maxPos := int64(seg.index[first].pos) + int64(max(maxBytes, 0))
 	last := first - 1
 	for i := first; i < len(seg.index); i++ {
-		if l.batchEnd(s, i) > upTo || i > first && seg.endPos(i) > maxPos {
+		isTooLarge := i > first && seg.endPos(i) > maxPos // the first batch is read whatever its size
+		if l.batchEnd(s, i) > upTo || isTooLarge {
 			break
 		}
 		last = i

@@ -6,6 +6,12 @@ import (
 	"hash/crc32"
 )
 
+// A record within a batch (Apache Kafka, DefaultRecord). All numbers but the attributes are zig-zag varints:
+//
+//	length, attributes (1 byte), timestamp delta, offset delta, key length (-1: none), key, value length, value, header count
+//
+// KRaft sets no attributes, timestamp deltas or headers. The parser checks every length before it uses it.
+
 const leaderChangeVersion = 0
 
 // Record is one record of a batch, with only the fields that KRaft uses.
@@ -50,13 +56,13 @@ func appendHeader(dst []byte, base int64, epoch int32, attributes uint16, count 
 	dst = binary.BigEndian.AppendUint32(dst, uint32(count-1))
 	dst = binary.BigEndian.AppendUint64(dst, uint64(timestamp))
 	dst = binary.BigEndian.AppendUint64(dst, uint64(timestamp))
-	for range HeaderSize - 4 - posProducer {
+	for range posRecordCount - posProducer { // no producer: its id, epoch and sequence are all -1
 		dst = append(dst, 0xff)
 	}
 	return binary.BigEndian.AppendUint32(dst, uint32(count))
 }
 
-// seal fills in the length, counts and checksum of the batch that begins at start.
+// seal fills in the length and the checksum of the batch that begins at start.
 func seal(dst []byte, start int) []byte {
 	b := dst[start:]
 	binary.BigEndian.PutUint32(b[posLength:], uint32(len(b)-lengthOverhead))
@@ -65,9 +71,10 @@ func seal(dst []byte, start int) []byte {
 }
 
 func appendRecord(dst []byte, delta int, key, value []byte) []byte {
-	size := 1 + 1 + varintSize(int64(delta)) + varintSize(int64(len(value))) + len(value) + 1
+	const zeroFields = 3 // of one byte each: attributes, timestamp delta and header count
+	size := zeroFields + varintSize(int64(delta)) + varintSize(int64(len(value))) + len(value)
 	if key == nil {
-		size++
+		size += varintSize(-1)
 	} else {
 		size += varintSize(int64(len(key))) + len(key)
 	}
@@ -208,24 +215,27 @@ func (b Batch) LeaderChange() (LeaderChange, error) {
 	return change, err
 }
 
+// parseLeaderChange is the inverse of appendLeaderChange.
 func parseLeaderChange(b []byte) (c LeaderChange, ok bool) {
-	if len(b) < 6 || binary.BigEndian.Uint16(b) != leaderChangeVersion {
+	const headSize = 2 + 4  // the version and the leader
+	const voterSize = 4 + 1 // an id, and no tagged fields
+	if len(b) < headSize || binary.BigEndian.Uint16(b) != leaderChangeVersion {
 		return c, false
 	}
 	c.Leader = int32(binary.BigEndian.Uint32(b[2:]))
-	b = b[6:]
+	b = b[headSize:]
 	for _, ids := range [2]*[]int32{&c.Voters, &c.Granting} {
 		n, used := binary.Uvarint(b)
-		if used <= 0 || n == 0 || n-1 > uint64(len(b)-used)/5 {
+		if used <= 0 || n == 0 || n-1 > uint64(len(b)-used)/voterSize { // a compact array stores its length plus 1
 			return c, false
 		}
 		b = b[used:]
 		for range n - 1 {
-			if len(b) < 5 || b[4] != 0 {
+			if len(b) < voterSize || b[voterSize-1] != 0 {
 				return c, false
 			}
 			*ids = append(*ids, int32(binary.BigEndian.Uint32(b)))
-			b = b[5:]
+			b = b[voterSize:]
 		}
 	}
 	return c, len(b) == 1 && b[0] == 0

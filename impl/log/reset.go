@@ -2,6 +2,9 @@ package log
 
 import "fmt"
 
+// A reset is made atomic by a mark in log-start. Once the mark is durable, all segments count as deleted, and Open finishes the
+// work. Without it, a crash could leave old segments beside the new one, and nothing would tell them apart.
+
 // ResetTo empties the log, so that it restarts at the end of an installed snapshot. The arguments are the
 // snapshot's end offset, the epoch of its last record, and the digest of the log up to there, or StartDigest if
 // that is unknown. A crash leaves either the old or the new log. Errors: ErrOffset (end is not above 0, epoch is
@@ -25,7 +28,7 @@ func (l *Log) ResetTo(end int64, epoch int32, digest uint64) error {
 	l.old = doomed
 	if err := l.finishReset(); err != nil {
 		if len(l.segments) == 0 {
-			l.segments = doomed // these segments are never used again
+			l.segments = doomed // the list must not be empty, although the log has failed
 		}
 		return l.failLocked("reset", err)
 	}
@@ -46,9 +49,13 @@ func (l *Log) resumeReset(names []string) error {
 
 // emptyAt sets the in-memory state to an empty log with the given start.
 func (l *Log) emptyAt(start logStart) {
-	l.start, l.end, l.digest, l.flushed = start, start.offset, start.digest, start.offset
-	l.segments, l.epochs, l.pending = nil, l.collapse(nil), pendingStart{}
-	l.truncated, l.newName, l.newEpochs = false, false, true
+	l.start, l.pending = start, pendingStart{}
+	l.end, l.flushed = start.offset, start.offset
+	l.digest = start.digest
+	l.segments = nil
+	l.epochs = l.collapse(nil)
+	l.truncated, l.newName = false, false
+	l.newEpochs = true
 }
 
 // finishReset removes the old segments, l.old, and creates the new one. It clears the reset mark in

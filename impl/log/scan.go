@@ -9,6 +9,18 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 )
 
+// Open reads each segment up to its first bad batch. This file decides what that batch is:
+//
+//	where it is, or what it looks like                                  verdict
+//	in a segment before the last, or below what is known to be flushed  corrupt
+//	only padding follows                                                the end of the log
+//	only its epoch is wrong                                             corrupt
+//	a valid batch follows, with no unwritten sector between them        corrupt
+//	anything else                                                       a torn write, which is cut off
+//
+// The rule behind the table: a crash can only leave whole sectors unwritten, and only those that were not flushed. Whatever
+// that cannot explain may have been acknowledged, and is never cut.
+
 // scanBytes is how much of a segment is read at once, in bytes.
 const scanBytes = 1 << 20
 
@@ -53,7 +65,9 @@ func (l *Log) scanSegment(seg *segment, last bool) (Recovered, error) {
 		corrupt.Reason += fmt.Sprintf("; a valid batch follows at byte %d", seg.size+int64(later))
 		return Recovered{}, corrupt
 	}
-	return Recovered{CutBytes: size - seg.size, File: seg.name, Pos: seg.size, Reason: bad.Reason, Whole: isWhole(rest, seg.size, l.end)}, nil
+	return Recovered{
+		CutBytes: size - seg.size, File: seg.name, Pos: seg.size, Reason: bad.Reason, Whole: isWhole(rest, seg.size, l.end),
+	}, nil
 }
 
 // isWhole reports whether the bad bytes after the end of the log begin with a batch that was written completely. The log
@@ -109,7 +123,8 @@ func (l *Log) scanBatches(seg *segment, size int64) (*BatchError, error) {
 			}
 		}
 		switch {
-		case it.err == nil || more && it.err.Incomplete && it.pos > 0:
+		case it.err == nil:
+		case more && it.err.Incomplete && it.pos > 0: // the next chunk begins with the batch that this one has cut
 		case more && it.err.Incomplete: // a batch larger than the buffer
 			buf = make([]byte, min(2*int64(len(buf)), size))
 		default:
@@ -139,8 +154,9 @@ func readFull(f fs.File, b []byte, pos int64) error {
 }
 
 // findBatch searches b, after its first byte, for a valid batch that could follow a log with the given end offset.
-// It returns that batch's position, or 0 if there is none. The skipped batches need at least 7 bytes per record.
+// It returns that batch's position, or 0 if there is none.
 func findBatch(b []byte, end int64, epoch int32) int {
+	const smallestRecord = 7 // bytes, which bounds how many offsets the bytes before a position can hold
 	for at := posMagic + 1; at < len(b); at++ {
 		next := bytes.IndexByte(b[at:], magic)
 		if next < 0 {
@@ -149,7 +165,7 @@ func findBatch(b []byte, end int64, epoch int32) int {
 		at += next
 		pos := at - posMagic
 		base := int64(binary.BigEndian.Uint64(b[pos:]))
-		if base < end || base-end > int64(pos)/7 {
+		if base < end || base-end > int64(pos)/smallestRecord {
 			continue
 		}
 		batch, reason, _ := parse(b[pos:])
@@ -188,7 +204,9 @@ func lostSector(b []byte, n int, pos, end int64) bool {
 		next := at + fs.SectorSize - int((pos+int64(at))%fs.SectorSize)
 		// If the sector also holds the start of the valid batch, those bytes are the leading zeros of its offset.
 		sector := b[at:min(next, len(b))]
-		if IsPadding(sector) || allZero(sector) && (at > 0 || headNotZero(next, end)) {
+		// The first sector may have only the next batch's first bytes, which are zeros even if it was written.
+		mustHaveData := at > 0 || headNotZero(next, end)
+		if IsPadding(sector) || allZero(sector) && mustHaveData {
 			return true
 		}
 		at = next

@@ -11,6 +11,12 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 )
 
+// The log start moves up to a snapshot's end in three steps: log-start is written (SaveStart), the log uses the new start
+// (UseSavedStart), and the segments below it are deleted (DeleteOld). AdvanceStart is the first two.
+//
+// Invariants: the start is never above the flushed end, and no segment is deleted before a start above it is durable. So after
+// any crash, the log has all records from the start that Open reads.
+
 // startFile is the file that records the log start. It holds "start" or "reset", the offset, the epoch of the
 // preceding record, the digest at the offset, and a CRC-32C of all that text. The file does not exist while the log
 // starts at 0. Kafka ignores it, and starts the log at its first segment after a restart.

@@ -31,6 +31,7 @@ type cachedAppend struct {
 func (t *tail) makeRoom(size int, base int64) (spare []byte) {
 	observe.If(size > largeAppend, observe.LargeAppend)
 	n := len(t.appends)
+	// Earlier appends stay only if the new one directly follows a large one. A truncation thus drops them all.
 	continues := n > 0 && t.appends[n-1].end == base && len(t.appends[n-1].bytes) > largeAppend
 	for len(t.appends) > 0 && (!continues || t.bytes+size > maxTail) {
 		spare = t.appends[0].bytes

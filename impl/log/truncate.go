@@ -31,6 +31,8 @@ func (l *Log) TruncateTo(offset int64) (int64, error) {
 	seg := l.segments[s]
 	i := seg.find(offset)
 	end := seg.base + int64(seg.index[i].rel)
+
+	// First the files that describe the batches.
 	if l.point.offset > end {
 		if err := l.point.save(end, l.written); err != nil {
 			return l.end, l.failLocked("write "+l.point.name, err)
@@ -42,6 +44,8 @@ func (l *Log) TruncateTo(offset int64) (int64, error) {
 		}
 		l.saved = kept
 	}
+
+	// Then the batches.
 	if err := l.removeSegments(s + 1); err != nil {
 		return l.end, err
 	}
@@ -52,6 +56,8 @@ func (l *Log) TruncateTo(offset int64) (int64, error) {
 	if err := seg.cut(size); err != nil {
 		return l.end, l.failLocked("truncate "+seg.name, err)
 	}
+
+	// Then the memory.
 	l.digest = seg.digestBefore(i)
 	seg.index, seg.checksums = seg.index[:i], seg.checksums[:i]
 	seg.size = size
@@ -93,7 +99,7 @@ func (l *Log) removeSegments(n int) error {
 			return l.failLocked("flush "+l.dir, err)
 		}
 		l.segments = l.segments[:len(l.segments)-1]
-		l.newName = false
+		l.newName = false // the directory was just flushed
 	}
 	return nil
 }

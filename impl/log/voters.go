@@ -11,6 +11,9 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
+// The two control records of dynamic quorums (KIP-853), in the encoding of control.go. A compact array or string stores its
+// length plus 1 as a varint. Open collects the log's voter sets while it scans, so that a start reads the log only once.
+
 // ControlRecord is a control record that can share a batch with other control records.
 type ControlRecord struct {
 	Kind  ControlType
@@ -89,8 +92,8 @@ func ParseKRaftVoters(value []byte) ([]Voter, error) {
 			v.Endpoints = append(v.Endpoints, e)
 		}
 		v.MinVersion, v.MaxVersion = int16(r.uint16()), int16(r.uint16())
-		r.tags()
-		r.tags()
+		r.tags() // of the version range
+		r.tags() // of the voter
 		if r.short {
 			break
 		}
@@ -247,6 +250,7 @@ func (r *votersReader) text() string {
 	return string(r.take(n - 1))
 }
 
+// tags skips a section of tagged fields: their number, and then a tag, a size and the bytes of each.
 func (r *votersReader) tags() {
 	for range r.uvarint() {
 		r.uvarint()

@@ -1,8 +1,8 @@
 // Package event defines the schema of traces. A trace has one event for each action of the specification that a
 // replica took.
 //
-// Start at [Event]. Each node writes one file, with one line for each event (see Writer and Reader). Traces have no
-// clocks: only messages order the events of different nodes.
+// Start at [Event]. A node's recording is a sequence of [Entry] values, most of which hold an event. traces/README.md
+// describes its files. The validator uses no clock: only messages order the events of different nodes.
 //
 // Both the implementation and the validator import this package, and it imports neither.
 package event

@@ -6,10 +6,10 @@
 //	                                                  │ new
 //	level n+1 ◄── chunks ◄── properties ◄─────────────┘
 //
-// The main files are run.go (levels), worker.go and sink.go (steps), frontier.go (states to expand), trace.go
-// (paths to states) and result.go (results). Package store has the table and the state encoding. Under a memory
-// budget, disk.go, deferred.go and package runset keep visited states on disk. checkpoint.go, resume.go and
-// persist.go save and resume a search.
+// Read breadthfirst.go first: it has that search. Around it are run.go and setup.go (options), levels.go (limits),
+// worker.go and sink.go (steps), frontier.go (states to expand), trace.go (paths to states) and result.go (results).
+// Package store has the table and the state encoding. Under a memory budget, disk.go, deferred.go and package runset
+// keep visited states on disk. checkpoint.go, resume.go and persist.go save and resume a search.
 //
 // The searches are not generic. erase.go hides the type of a specification's states from them.
 //

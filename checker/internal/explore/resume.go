@@ -62,7 +62,7 @@ func (s *search) resume() (more bool, err error) {
 		return false, fmt.Errorf("resume: %w", err)
 	}
 	all := s.summarize()
-	s.saved, s.last, s.limitedBy = time.Now(), s.savedAt(s.opt.Resume, s.resumed), s.limit(all)
+	s.saved, s.last, s.limitedBy = time.Now(), s.savedAt(s.opt.Resume, s.resumed), s.limit(&all)
 	if s.peers != nil && s.opt.Notes != nil {
 		fmt.Fprintf(s.opt.Notes, "%s: resuming from depth %d, with %s states\n", s.info.Name, s.depth, report.Thousands(all.Distinct))
 	}

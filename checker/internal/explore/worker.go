@@ -1,6 +1,7 @@
 package explore
 
 import (
+	"cmp"
 	"fmt"
 	"math/bits"
 	"sync/atomic"
@@ -115,60 +116,58 @@ func (w *worker) begin() {
 	w.drain()
 }
 
-// expand takes the steps of every state of c.
-func (w *worker) expand(c *chunk) {
-	data, err := c.load(w.reading)
-	if err != nil {
-		panic(&store.Fault{Cause: err})
+// beginState prepares the sink for the successors of a state.
+func (w *worker) beginState(state State, at store.Ordinal) {
+	k := w.sink
+	k.current, k.parent = state, at
+	k.Edge, k.Met = 0, 0
+	if w.isOversized(state) {
+		w.lend(state, w.run.attachments.current, 0)
 	}
-	k, start := w.sink, data
-	clear(w.typ.Bytes(w.unpacked))
-	for i := range c.n {
-		if i%batchSize == 0 {
-			data = w.unpack(data, w.batch.Prefix(min(batchSize, c.n-i)))
-			if data == nil {
-				panic(&store.Fault{Cause: fmt.Errorf("a chunk of the frontier is damaged at or after state %d", i)})
-			}
-		}
-		state := w.batch.At(i % batchSize)
-		k.parent, k.Edge, k.Met, k.current = c.base+store.Ordinal(i), 0, 0, state
-		if w.isOversized(state) {
-			w.lend(state, w.run.attachments.current, 0)
-		}
-		if w.unchecked > 0 {
-			w.unchecked--
-			w.spec.Next(state, k)
-			if k.newAction {
-				k.newAction = false
-				w.reload(start, i, state)
-				w.valid.inspect(state)
-			}
-		} else if w.tally == nil {
-			w.valid.Next(state, k)
-			w.unchecked = w.valid.takeWait()
-		} else {
-			w.tally.begin(w.run.depth)
-			w.valid.Next(state, k)
-			w.tally.end()
-		}
-		w.generated += uint64(k.Edge) * k.weight
-		if k.Edge > store.MaxEdge {
-			panic("checker: a state has too many successors for a 24-bit edge number")
-		}
-		if k.Edge == 0 {
-			if k.Met == 0 {
-				w.recordStuck()
-			} else {
-				w.stopped += k.weight
-			}
-		}
-		if w.blocked != nil && k.Met != 0 {
-			w.blocked.add(state)
-		}
-		for b := k.Met; b != 0; b &= b - 1 {
-			w.bits[bits.TrailingZeros64(b)] += k.weight
-		}
+}
+
+// nextValidated takes the steps of a state through the validator, and chooses the next state for which it does so. With
+// coverage, that is every state.
+func (w *worker) nextValidated(state State) {
+	if w.tally == nil {
+		w.valid.Next(state, w.sink)
+		w.unchecked = w.valid.takeWait()
+		return
 	}
+	w.tally.begin(w.run.depth)
+	w.valid.Next(state, w.sink)
+	w.tally.end()
+}
+
+// inspectNewAction validates state i of a chunk afterwards, because it has taken one of the first steps of an action.
+func (w *worker) inspectNewAction(packed []byte, i int, state State) {
+	w.sink.newAction = false
+	w.reload(packed, i, state)
+	w.valid.inspect(state)
+}
+
+// countSteps counts the steps of the state that was just expanded, and the bounds that have disabled others.
+func (w *worker) countSteps(state State) {
+	k := w.sink
+	w.generated += uint64(k.Edge) * k.weight
+	switch {
+	case k.Edge > store.MaxEdge:
+		panic("checker: a state has too many successors for a 24-bit edge number")
+	case k.Edge == 0 && k.Met == 0:
+		w.recordStuck()
+	case k.Edge == 0:
+		w.stopped += k.weight
+	}
+	if w.blocked != nil && k.Met != 0 {
+		w.blocked.add(state)
+	}
+	for b := k.Met; b != 0; b &= b - 1 {
+		w.bits[bits.TrailingZeros64(b)] += k.weight
+	}
+}
+
+// finishChunk publishes the worker's counts, and reuses the memory of an expanded chunk.
+func (w *worker) finishChunk(c *chunk) {
 	w.expanded += uint64(c.n)
 	w.distinctNow.Store(w.log.Used)
 	w.generatedNow.Store(w.generated)
@@ -177,6 +176,11 @@ func (w *worker) expand(c *chunk) {
 	} else {
 		w.run.chunks.put(c)
 	}
+}
+
+// isOutboxFull reports whether the worker must wait for the next exchange with the other ranks.
+func (w *worker) isOutboxFull() bool {
+	return w.outbox != nil && w.outbox.bytes >= cmp.Or(w.run.opt.roundBytes, outboxBytes)
 }
 
 // unpack fills states from the bytes of a chunk, and returns the rest, or nil if they are damaged.
@@ -249,37 +253,28 @@ func (w *worker) hashRing(n int) {
 	}
 }
 
-// insert adds the first n states of the ring to the visited set, and keeps and checks the new states. If pending is
-// set, the states are not canonical yet.
-func (w *worker) insert(n int, pending bool) {
-	k := w.sink
-	var fresh uint64
-	switch s := w.run; {
+// markSeen adds the first n states of the ring to the visited set, and returns a bit for each that is new.
+func (w *worker) markSeen(n int) (fresh uint64) {
+	switch k, s := w.sink, w.run; {
 	case s.archive != nil:
-		fresh = w.insertExact(n)
+		return w.insertExact(n)
 	case s.disk != nil:
-		fresh = w.insertSpilling(n)
+		return w.insertSpilling(n)
 	case s.wide:
-		fresh = s.seen.InsertWide(w.seen, k.fps[:n], k.tags[:n])
+		return s.seen.InsertWide(w.seen, k.fps[:n], k.tags[:n])
 	default:
-		fresh = s.seen.Insert(w.seen, k.fps[:n])
+		return s.seen.Insert(w.seen, k.fps[:n])
 	}
-	if pending {
-		w.reducer.canonicalize(k.states, k.hints[:], fresh)
-	}
+}
+
+// countInserted updates the optional counts for the first n states of the ring.
+func (w *worker) countInserted(n int, fresh uint64) {
 	if w.projector != nil {
 		w.project(fresh)
 	}
 	if w.tally != nil {
 		w.tally.inserted(n, fresh)
 	}
-	w.keep(k.states, k.refs[:], fresh)
-	for ; fresh != 0; fresh &= fresh - 1 {
-		i := bits.TrailingZeros64(fresh) % ringSize
-		w.checking = i + 1
-		w.check(k.states.At(i), k.fps[i], k.refs[i], k.hints[i])
-	}
-	w.checking = 0
 }
 
 const maxSpare = 64

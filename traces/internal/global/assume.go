@@ -74,7 +74,7 @@ func (ws *Engine) SentMessageOf(w *step.View, n, s int, e *event.Message) *step.
 		}
 		m.Error, m.Leader = kraft.Error(code), leader
 	}
-	m.Read = ws.Step.Round(w, l, e)
+	m.Read = ws.Step.ConfirmedRead(w, l, e)
 	switch {
 	case !m.Response:
 		m.Offset, m.LastEpoch = kraft.Offset(e.Offset), kraft.Epoch(e.LastEpoch)

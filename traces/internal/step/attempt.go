@@ -293,7 +293,7 @@ func (v *Verifier) attemptWith(w *View, n int, base *kraft.Replica, a kraft.Acti
 	before := c.N
 	var m *kraft.Msg
 	if l != nil {
-		l = v.known(w, l, e.Recv)
+		l = v.withReadNumber(w, l, e.Recv)
 		m = &l.Msg
 		if h := kraft.HandlerOf(m); h != a {
 			if m.Kind.String() != e.Recv.Kind {

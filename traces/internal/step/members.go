@@ -153,3 +153,13 @@ func (m *Members) Fresh(i int) kraft.Replica {
 	r.Role = kraft.Down
 	return r
 }
+
+// subject returns the voter that an action adds, removes or updates.
+func (m *Members) subject(e *event.Event, c *Comparison) kraft.ID {
+	if e.Args.Voter == nil {
+		c.Differ("args.voter", "a voter", "none")
+		return kraft.Nobody
+	}
+	id, _ := m.Spec(e.Args.Voter.ID)
+	return id
+}
