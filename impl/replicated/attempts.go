@@ -11,6 +11,9 @@ import (
 	"github.com/quorate/quorate/impl/node"
 )
 
+// What groups and the stream share: one attempt at some commands, the pauses between attempts, and the errors of commands. An
+// attempt that has no response, or one that leaves its outcome open, puts a command in doubt for good.
+
 // Reasons in the errors of commands.
 const (
 	reasonNoLeader      = "there is no leader"

@@ -13,6 +13,10 @@ import (
 	"github.com/quorate/quorate/impl/replicated/internal/session"
 )
 
+// A retry must not execute a command twice, so each command has a session and a number in it. The machines remember the results of
+// a session's numbers from its floor on, and execute nothing below the floor. Apply uses one session for the whole node, and
+// ApplyOnce the client's.
+
 // Apply executes a command on the cluster, and returns the result of [StateMachine].Apply. It retries after lost
 // messages and leader changes, but the command is executed at most once. While the machine is overloaded, Apply
 // waits before it proposes the command. If ctx ends during that time, the command is never executed.
@@ -24,7 +28,7 @@ func (n *Node) Apply(ctx context.Context, command []byte) (result []byte, err er
 		return nil, err
 	}
 	var waitsSince time.Time
-	if n.stream.isBusy() {
+	if n.stream.isBusy() { // the command must follow the submissions
 		waitsSince = time.Now()
 		if err := n.holdBack(ctx); err != nil { // in the stream, it would delay later submissions
 			return nil, err
@@ -34,7 +38,7 @@ func (n *Node) Apply(ctx context.Context, command []byte) (result []byte, err er
 			return result, err
 		}
 	}
-	for {
+	for { // repeats only if the node's session has expired before the command could have run
 		ticket, err := n.enter(ctx, len(command), waitsSince)
 		if err != nil {
 			return nil, err
@@ -85,13 +89,16 @@ func (n *Node) ApplyOnce(ctx context.Context, s Session, seq uint64, command []b
 	return result, err
 }
 
+// openSession appends the record that opens a session. Its offset is unique in this cluster, and the nonce tells it from a session
+// at the same offset of another.
 func (n *Node) openSession(ctx context.Context) (session.ID, error) {
 	nonce := rand.Uint64()
 	offset, err := n.doForOffset(ctx, message{kind: kindOpen, body: binary.BigEndian.AppendUint64(nil, nonce)})
 	return session.ID{Offset: offset, Nonce: nonce}, err
 }
 
-// ownSession numbers the commands of Apply.
+// ownSession numbers the commands of Apply. Its floor is the lowest number that may still be retried, so that the machines can
+// forget the results below it. len(finished) is header.Seq - header.Floor.
 type ownSession struct {
 	open     bool
 	header   session.Header // header of the next command
@@ -99,9 +106,10 @@ type ownSession struct {
 }
 
 func (s *ownSession) begin(id session.ID) {
-	s.open, s.header, s.finished = true, session.Header{ID: id}, nil
+	*s = ownSession{open: true, header: session.Header{ID: id}}
 }
 
+// take returns the header of the next command, or false if no session is open.
 func (s *ownSession) take() (session.Header, bool) {
 	h := s.header
 	if s.open {
@@ -114,7 +122,7 @@ func (s *ownSession) take() (session.Header, bool) {
 // finish records that a command will not be retried.
 func (s *ownSession) finish(h session.Header, expired bool) {
 	if h.ID != s.header.ID {
-		return
+		return // of an earlier session
 	}
 	s.open = s.open && !expired
 	s.finished[h.Seq-s.header.Floor] = true

@@ -120,7 +120,10 @@ func (c *Config) node() node.Config {
 		Repair: !c.DisableRepair, CheckEvery: node.DefaultCheckEvery, ShortageTimeout: node.DefaultShortageTimeout,
 	}
 	if _, onDisk := c.Machine.(DiskMachine); onDisk {
-		cfg.ScaleSnapshots, cfg.CatchUpBytes, cfg.Retention = false, diskCatchUpBytes, snapshot.Retention{MaxBytes: diskRetentionBytes, MaxMs: -1}
+		// The size of a checkpoint says nothing about that of the state, so these cannot follow from it.
+		cfg.ScaleSnapshots = false
+		cfg.CatchUpBytes = diskCatchUpBytes
+		cfg.Retention = snapshot.Retention{MaxBytes: diskRetentionBytes, MaxMs: -1}
 	}
 	if c.Tune != nil {
 		c.Tune(&cfg)

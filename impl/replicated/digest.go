@@ -17,6 +17,7 @@ type missedDigests struct {
 	warned time.Time
 }
 
+// StateDigest implements [node.Digester]. A negative size means that there is no digest for this offset.
 func (m machine) StateDigest() (hash uint64, size int64) {
 	if m.n.machine.OnDisk() && m.n.machine.Index() >= m.n.appliedTo { // it is ahead of the records that were applied
 		return 0, -1

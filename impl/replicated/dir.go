@@ -18,6 +18,16 @@ import (
 	"github.com/quorate/quorate/impl/snapshot"
 )
 
+// Before a start, Open finds one of these in its directory:
+//
+//	meta.properties   log       Open
+//	present           present   restarts the node, and ignores Bootstrap and Join
+//	present           missing   goes on if the node was still joining, and otherwise refuses: a voter has lost its records
+//	missing           missing   creates a node, by Bootstrap, Join or Restore
+//	missing           present   refuses, unless that is the rest of its own interrupted bootstrap or restore
+//
+// Invariant: meta.properties is written last. So a directory without it has never voted, and its creation can be repeated.
+
 // joiningFile exists from the creation of a directory by Join until the node has become a voter. A node
 // that is removed later therefore does not add itself again.
 const joiningFile = "joining"
@@ -63,8 +73,9 @@ func (c *Config) inspect(cfg *node.Config) (d directory, err error) {
 	}
 	if d.restoring.dir != "" {
 		_, err := metaprops.Read(fsys, c.Dir)
-		d.isNew = errors.Is(err, fs.ErrNotExist) || d.restoring.end == 0 && recovery.Interrupted(*cfg)
-		if d.isNew && c.Restore != "" {
+		isHalfRestored := d.restoring.end == 0 && recovery.Interrupted(*cfg) // the end is noted after the log is complete
+		d.isNew = errors.Is(err, fs.ErrNotExist) || isHalfRestored
+		if d.isNew && c.Restore != "" { // the restore is repeated
 			return d, c.checkSource(cfg)
 		}
 	}
@@ -85,20 +96,21 @@ func (c *Config) inspect(cfg *node.Config) (d directory, err error) {
 		return d, err
 	}
 	d.meta, err = metaprops.Read(fsys, c.Dir)
-	d.isNew, d.joining = errors.Is(err, fs.ErrNotExist), slices.Contains(names, joiningFile)
+	d.isNew = errors.Is(err, fs.ErrNotExist)
+	d.joining = slices.Contains(names, joiningFile)
 	// An interrupted bootstrap leaves only the zero checkpoint, or a part of it.
-	used := slices.ContainsFunc(logFiles, func(name string) bool { return !c.Bootstrap || !snapshot.ID{}.Owns(name) })
+	hasLog := slices.ContainsFunc(logFiles, func(name string) bool { return !c.Bootstrap || !snapshot.ID{}.Owns(name) })
 	switch {
 	case err != nil && !d.isNew:
 		return d, err
-	case !d.isNew && c.Restore != "" && c.Restore != d.restoring.dir:
+	case !d.isNew && c.Restore != "" && c.Restore != d.restoring.dir: // an Open that failed after its restore may be repeated
 		return d, fmt.Errorf("%s already holds a node: restore into a new directory, or omit Config.Restore to restart it", c.Dir)
 	case !d.isNew && !d.joining && len(logFiles) == 0:
 		return d, fmt.Errorf("%s has lost its log, and a voter without its log can elect a leader that lacks acknowledged commands: "+
 			"Remove this node, and Join with an empty directory", c.Dir)
 	case !d.isNew:
 		return d, nil
-	case used:
+	case hasLog:
 		return d, fmt.Errorf("%s has a log but no %s: if a majority of the voters runs, Remove this node and Join with an empty directory; "+
 			"otherwise name this one in Config.Restore", c.Dir, metaprops.FileName)
 	case slices.Contains(names, log.PointFile):
@@ -137,17 +149,10 @@ func fileSystem(cfg *node.Config) fs.FS { return cfg.System().FS }
 // create fills a new directory, which the caller has locked. index is that of a DiskMachine, or 0.
 func (c *Config) create(ctx context.Context, cfg node.Config, d directory, index int64) (from source, err error) {
 	fsys, logDir := fileSystem(&cfg), path.Join(c.Dir, metadata.LogDir)
-	if err = fs.MkdirAll(fsys, c.Dir); err == nil && d.restoring.dir != "" {
-		err = discardRestore(fsys, c.Dir)
-	}
-	if err == nil {
-		err = c.removeLeftovers(fsys)
-	}
-	if err == nil && d.restoring.dir != "" && c.Restore == "" {
-		err = endRestore(fsys, c.Dir)
+	if err := c.clear(fsys, d); err != nil {
+		return source{}, err
 	}
 	switch {
-	case err != nil:
 	case d.joining:
 		err = fs.WriteFile(fsys, path.Join(c.Dir, joiningFile), []byte(neverCaughtUp))
 	case c.Restore != "":
@@ -159,6 +164,26 @@ func (c *Config) create(ctx context.Context, cfg node.Config, d directory, index
 		return source{}, err
 	}
 	return from, metaprops.Write(fsys, c.Dir, d.meta)
+}
+
+// clear removes what an earlier attempt has left in a new directory.
+func (c *Config) clear(fsys fs.FS, d directory) error {
+	if err := fs.MkdirAll(fsys, c.Dir); err != nil {
+		return err
+	}
+	wasRestoring := d.restoring.dir != ""
+	if wasRestoring {
+		if err := discardRestore(fsys, c.Dir); err != nil {
+			return err
+		}
+	}
+	if err := c.removeLeftovers(fsys); err != nil {
+		return err
+	}
+	if wasRestoring && c.Restore == "" { // the mark goes last, since it is what allows discarding a log
+		return endRestore(fsys, c.Dir)
+	}
+	return nil
 }
 
 // removeLeftovers removes the files of an interrupted call of create, such as a zero checkpoint or staged
@@ -179,11 +204,13 @@ func (c *Config) removeLeftovers(fsys fs.FS) error {
 	return err
 }
 
+// writeFirstVoter writes the zero checkpoint of a new cluster, whose only voter is this node.
 func writeFirstVoter(fsys fs.FS, logDir string, v log.Voter) error {
 	if err := fs.MkdirAll(fsys, logDir); err != nil {
 		return err
 	}
-	w, err := snapshot.Replace(fsys, logDir, snapshot.ID{}, time.Now().UnixMilli(), log.KRaftVersionControl(1), log.KRaftVotersControl([]log.Voter{v}))
+	w, err := snapshot.Replace(fsys, logDir, snapshot.ID{}, time.Now().UnixMilli(),
+		log.KRaftVersionControl(1), log.KRaftVotersControl([]log.Voter{v}))
 	if err != nil {
 		return err
 	}

@@ -49,6 +49,7 @@ func (c *Config) findCluster(ctx context.Context, s *supervisor.Supervisor, past
 	if c.Bootstrap {
 		creation.Join = c.sortedJoin()
 	}
+	// Accept examines a member's response. It returns a reason to ask again, or an error that ends Open, or neither to join.
 	creation.Accept = func(about []byte) (wait, err error) {
 		var member clusterInfo
 		if json.Unmarshal(about, &member) != nil || member.ID == "" {
@@ -59,7 +60,7 @@ func (c *Config) findCluster(ctx context.Context, s *supervisor.Supervisor, past
 		case at < 0:
 			found.CompareAndSwap(nil, &member.ID)
 			return nil, nil
-		case member.Stale:
+		case member.Stale: // that voter may have been removed since
 			return &IDTakenError{Voter: member.Voters[at]}, nil
 		}
 		return nil, &IDTakenError{Voter: member.Voters[at]}

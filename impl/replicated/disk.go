@@ -41,6 +41,9 @@ type DiskMachine interface {
 // The snapshots of such a node are checkpoints, which hold only the sessions. When another node fetches one, the
 // leader completes it with the machine's current state. That state may be ahead of the checkpoint, as after a restart.
 // A backup has the state in a separate file, which a restore stages in stateDir.
+//
+// Invariant: the machine is synced before a checkpoint is written. So when the log before it is deleted, the machine durably
+// has the index that the checkpoint needs.
 
 // stateDir holds staged states, in a node's directory and in a backup. Each is a file in the format of a snapshot. Its
 // end offset is the machine's index, and its timestamp the offset from which it has all results.
@@ -148,13 +151,16 @@ func (n *Node) loadOnDisk(r node.SnapshotReader, records func(func([]byte) error
 	}
 	lacksResults := r.ID().End < n.lacksResultsBelow.Load()
 	switch {
-	case n.machine.Index() >= need && !(lacksResults && header.HasState):
+	case n.machine.Index() >= need && !(lacksResults && header.HasState): // the machine keeps its state
 		return n.machine.LoadSessions(records)
 	case header.HasState:
-		if err := n.machine.Load(records); err != nil || r.ID().End > n.source.end {
+		if err := n.machine.Load(records); err != nil {
 			return err
 		}
-		// A survivor may have received this state, but not yet the log that leads to it.
+		if isFromRestore := r.ID().End <= n.source.end; !isFromRestore {
+			return nil
+		}
+		// The restore's source may have received this state, but not yet the log that leads to it.
 		return n.source.check(n.machine.Index())
 	}
 	return fmt.Errorf("the state machine is at index %d, but the log needs it to have index %d: "+
@@ -212,7 +218,7 @@ func (n *Node) openStaged(fsys fs.FS, need, end int64) (*snapshot.Reader, error)
 			continue
 		}
 		r, err := snapshot.Open(fsys, dir, id)
-		if err != nil || r.LastTimestamp() <= end {
+		if err != nil || r.LastTimestamp() <= end { // it has the results for a replay from end on
 			return r, err
 		}
 		r.Close()
@@ -229,7 +235,8 @@ func stage(fsys fs.FS, dir string, index, resultsFrom int64, write func(io.Write
 	if err != nil {
 		return err
 	}
-	buffered := bufio.NewWriterSize(writerFunc(func(b []byte) error { return w.Append(slices.Collect(slices.Chunk(b, stagedRecordSize))) }), stagedRecordSize)
+	appendRecords := func(b []byte) error { return w.Append(slices.Collect(slices.Chunk(b, stagedRecordSize))) }
+	buffered := bufio.NewWriterSize(writerFunc(appendRecords), stagedRecordSize)
 	if err = write(buffered); err == nil {
 		err = buffered.Flush()
 	}
@@ -276,5 +283,6 @@ func (c *Config) checkMachine(cfg *node.Config, index int64) error {
 	if index == 0 || c.Restore != "" && !errors.Is(source.CheckDisk(), node.ErrBackup) {
 		return nil
 	}
-	return fmt.Errorf("%s is new, but the state machine already has index %d: check that the node's volume is mounted, or start with an empty machine", c.Dir, index)
+	return fmt.Errorf("%s is new, but the state machine already has index %d: "+
+		"check that the node's volume is mounted, or start with an empty machine", c.Dir, index)
 }

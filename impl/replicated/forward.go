@@ -13,6 +13,11 @@ import (
 	"github.com/quorate/quorate/impl/node"
 )
 
+// How a request reaches the leader. do repeats ask, which serves the request here if this node leads, and otherwise makes a call.
+// Commands have their own retries (groupsend.go, stream.go), and enter at forwardCommands.
+//
+// Invariant: a failed call yields kindRetry only if its requests cannot have been served, and kindUnknown otherwise.
+
 // do sends a request to the leader, and retries until it gets a final response.
 func (n *Node) do(ctx context.Context, q message) ([]byte, error) {
 	var r message
@@ -56,12 +61,13 @@ func (n *Node) ask(ctx context.Context, q message) message {
 		return n.serveAll(ctx, []message{q})[0]
 	case s.Role == core.Leader:
 		return n.serve(ctx, q)
-	case q.kind >= kindAdd && q.kind != kindApplied: // these requests are slow or timed, so do not batch them with others
+	case q.kind.needsOwnCall():
 		return n.call(ctx, []message{q})[0]
 	}
 	return n.forward(ctx, q)
 }
 
+// doForOffset is do for a request whose response is an offset.
 func (n *Node) doForOffset(ctx context.Context, q message) (int64, error) {
 	body, err := n.do(ctx, q)
 	if err != nil {
@@ -98,11 +104,12 @@ func (n *Node) callInLeadership(requests []message) []message {
 func (n *Node) forwardCommands(commands []message) []message {
 	ctx, cancel := context.WithCancel(n.currentLeadership())
 	defer cancel()
-	slow := time.AfterFunc(2*n.requestTimeout(), func() {
+	slowAfter, lookEvery := 2*n.requestTimeout(), n.requestTimeout()/8
+	slow := time.AfterFunc(slowAfter, func() {
 		defer cancel()
 		for ctx.Err() == nil && !areMostlyAbandoned(commands) {
 			select {
-			case <-time.After(n.requestTimeout() / 8):
+			case <-time.After(lookEvery):
 			case <-ctx.Done():
 			}
 		}
@@ -128,6 +135,7 @@ func (n *Node) callWithCost(leadership context.Context, requests []message) []me
 	responses := n.call(leadership, append(requests, message{kind: kindCost}))
 	responses, last := responses[:len(requests)], responses[len(requests)]
 	report := parseLeaderReport(last)
+	// A report of a former leader must not outlive the reset in observeLeader.
 	if last.kind == kindOK && leadership.Err() == nil {
 		n.leaderCost.Store(max(0, report.cost))
 	}
@@ -154,8 +162,9 @@ func (n *Node) call(ctx context.Context, requests []message) []message {
 	if requests[0].kind == kindCommand { // the leader would append and replicate each repetition
 		callLeader = (*node.Node).CallLeaderWithKeepAlive
 	}
-	body, err := callLeader(n.node.now(), ctx, encode(append([]message{{kind: kindCluster, body: []byte(n.cfg.ClusterID)}}, requests...)))
-	responses, failed := decode(body), failure(kindUnknown, "the leader's response is malformed")
+	body, err := callLeader(n.node.now(), ctx, n.encodeCall(requests...))
+	responses := decode(body)
+	failed := failure(kindUnknown, "the leader's response is malformed")
 	switch {
 	case err == nil && len(responses) == len(requests):
 		if slices.ContainsFunc(responses, isFromWrongNode) {
@@ -170,6 +179,11 @@ func (n *Node) call(ctx context.Context, requests []message) []message {
 	return slices.Repeat([]message{failed}, len(requests))
 }
 
+// encodeCall returns a call with requests, which only a node of this cluster serves.
+func (n *Node) encodeCall(requests ...message) []byte {
+	return encode(append([]message{{kind: kindCluster, body: []byte(n.cfg.ClusterID)}}, requests...))
+}
+
 // isFromWrongNode reports whether the sender of a response does not lead this cluster. Every release sends these texts.
 func isFromWrongNode(r message) bool {
 	if r.kind != kindRetry {
@@ -180,7 +194,7 @@ func isFromWrongNode(r message) bool {
 
 // callNode sends a request to any member, on a new connection.
 func (n *Node) callNode(ctx context.Context, id core.ReplicaID, addr string, q message) (message, error) {
-	body, err := n.node.now().CallNode(ctx, id, addr, encode([]message{{kind: kindCluster, body: []byte(n.cfg.ClusterID)}, q}))
+	body, err := n.node.now().CallNode(ctx, id, addr, n.encodeCall(q))
 	if responses := decode(body); err == nil && len(responses) == 1 {
 		return responses[0], nil
 	}

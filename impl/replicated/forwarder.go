@@ -6,6 +6,7 @@ import (
 	"sync"
 )
 
+// The limits of a call that a leader of any version accepts.
 const (
 	maxCallRequests = 1000
 	maxCallBytes    = 512 << 10
@@ -19,7 +20,7 @@ type forwarder struct {
 
 	mu       sync.Mutex    // guards the following fields
 	queue    []*sharedCall // not yet sent; only the last has room
-	lastSize int           // the requests in the last call
+	lastSize int           // the requests in the last call, as the capacity of the next
 }
 
 // sharedCall is a call with the requests of several callers.
@@ -38,7 +39,7 @@ func (f *forwarder) do(ctx context.Context, q message) message {
 	f.mu.Lock()
 	c, i := f.add(q)
 	f.mu.Unlock()
-	if i == 0 {
+	if isFirst := i == 0; isFirst { // each call in the queue has one goroutine that sends it
 		go f.pacer.do(f.send)
 	}
 	select {
@@ -59,7 +60,7 @@ func (f *forwarder) add(q message) (*sharedCall, int) {
 	return c, len(c.requests) - 1
 }
 
-// send makes one call.
+// send makes the oldest call, without the requests whose callers have given up.
 func (f *forwarder) send() {
 	c := f.take()
 	requests, senders := make([]message, 0, len(c.requests)+1), make([]*forwarded, 0, len(c.requests))
@@ -81,6 +82,7 @@ func (f *forwarder) take() *sharedCall {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	c := f.queue[0]
-	f.queue, f.lastSize = slices.Delete(f.queue, 0, 1), len(c.requests)
+	f.queue = slices.Delete(f.queue, 0, 1)
+	f.lastSize = len(c.requests)
 	return c
 }

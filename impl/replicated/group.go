@@ -30,6 +30,8 @@ type groups struct {
 	opening *Future // not nil while the session is being opened
 }
 
+// group is the commands that are sent together. It takes callers until it is sealed, is then repeated until no command needs a
+// response, and ends by waking its callers. Its buffers are reused once the last user has left.
 type group struct {
 	*groups
 	*groupBuffers
@@ -71,6 +73,7 @@ type groupBuffers struct {
 	responses []message
 }
 
+// groupedCall is one caller's command.
 type groupedCall struct {
 	attempts
 	isOwn bool // it is in the node's own session
@@ -86,11 +89,12 @@ type groupedCall struct {
 // gets the next number of the node's own session.
 func (q *groups) execute(ctx context.Context, ticket flow.Ticket, h *session.Header, command []byte) ([]byte, error) {
 	g, i := q.join(ctx, ticket, h, command)
-	for ; g == nil; g, i = q.join(ctx, ticket, h, command) {
+	for g == nil {
 		if err := q.openSession(ctx); err != nil {
 			q.n.leave(ticket, false)
 			return nil, err
 		}
+		g, i = q.join(ctx, ticket, h, command)
 	}
 	defer g.release()
 	if g.isAlone {
@@ -109,6 +113,7 @@ func (q *groups) execute(ctx context.Context, ticket flow.Ticket, h *session.Hea
 		case hasEnded || g.finishEarly(ctx, c):
 			return g.leave(ctx, i)
 		}
+		// The command is in the next round.
 	}
 }
 
@@ -159,7 +164,7 @@ func (q *groups) startGroup(first context.Context) *group {
 	}
 	g := &group{groups: q, groupBuffers: buffers, first: round{done: make(chan struct{})}}
 	g.round = &g.first
-	g.users.Store(1)
+	g.users.Store(1) // whoever runs the group
 	g.isAlone = q.active.Add(1) == 1 && q.n.node.State().Role == core.Leader
 	if g.isAlone {
 		g.ctx, g.cancel = first, func() {}
@@ -210,7 +215,7 @@ func (q *groups) beginOpening() *Future {
 
 // hasRoom reports whether the group with another command fits into one call to a leader of any version.
 func (g *group) hasRoom(size int) bool {
-	return len(g.calls) < maxCallRequests-1 && len(g.bytes)+size <= maxCallBytes
+	return len(g.calls) < maxCallRequests-1 && len(g.bytes)+size <= maxCallBytes // kindCost is added
 }
 
 // seal stops the group from taking callers. The caller holds the lock.

@@ -8,6 +8,11 @@ import (
 	"github.com/quorate/quorate/impl/node"
 )
 
+// The goroutine of a group (group.go). Each attempt collects the commands that still need a response, proposes or forwards them,
+// and settles them with the responses. A repetition has the same record, and so the same session number.
+//
+// Invariant: a call is in doubt from the first attempt that may have reached the log. It then never fails without ErrUnknown.
+
 func (c *groupedCall) needsResponse() bool {
 	return !c.executed && c.err == nil && !isClosed(c.abandoned)
 }
@@ -60,6 +65,7 @@ func (g *group) end(stopped error) {
 	close(g.round.done)
 }
 
+// attempt sends the commands once, by the way that this node's role allows.
 func (g *group) attempt() {
 	switch s := g.n.node.State(); {
 	case !knowsLeader(s):
@@ -73,6 +79,7 @@ func (g *group) attempt() {
 	}
 }
 
+// forward sends the commands to the leader. The pacer calls it when a call may start.
 func (g *group) forward() {
 	records := g.collect()
 	if len(records) >= crowd && g.returned == nil {
@@ -83,6 +90,8 @@ func (g *group) forward() {
 	}
 }
 
+// propose appends the commands at this leader. The log calls collect only when it starts its next batch, so the group takes
+// callers until then.
 func (g *group) propose() {
 	base, returned, err := g.n.node.now().ProposeShared(g.ctx, g.collect)
 	switch {
@@ -140,7 +149,8 @@ func (g *group) settle(responses []message) {
 func (g *group) settleAll(r message) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.reason, g.isLent = string(r.body), true
+	g.reason = string(r.body)
+	g.isLent = true // the log or a connection may still hold the records
 	for _, c := range g.sent {
 		g.note(c, r)
 	}
@@ -155,9 +165,11 @@ func (g *group) note(c *groupedCall, r message) {
 	}
 	switch {
 	case c.executed:
-		c.result, g.applied = r.body, max(g.applied, r.applied)
+		c.result = r.body
+		g.applied = max(g.applied, r.applied)
 	case r.asksForRetry():
-		g.reason, g.isLent = string(r.body), true
+		g.reason = string(r.body)
+		g.isLent = true
 	default:
 		reason, cause := r.failure()
 		c.err = g.n.opError(cause, reason, c.inDoubt)
@@ -188,7 +200,7 @@ func (g *group) finish(stopped, unreadable error) (abandoned bool) {
 		switch {
 		case c.executed && unreadable != nil:
 			c.result, c.err = nil, unreadable
-		case c.executed || c.err != nil:
+		case c.executed || c.err != nil: // it has its outcome
 		case stopped != nil:
 			c.err = g.n.opError(stopped, "", c.inDoubt)
 		case c.inDoubt:

@@ -19,6 +19,9 @@ import (
 // pause of the whole process is no stall.
 const healthChecks = 20
 
+// checksPerTrip is the number of checks between two measurements of the round trip, while the window limits commands.
+const checksPerTrip = healthChecks / 4
+
 // stallTimeout returns the fetch timeout, after which a node also suspects its leader.
 func (n *Node) stallTimeout() time.Duration {
 	return time.Duration(n.cfg.Core.WithTimes().FetchTimeout) * time.Millisecond
@@ -28,13 +31,14 @@ func (n *Node) requestTimeout() time.Duration {
 	return time.Duration(n.cfg.Core.WithTimes().RequestTimeout) * time.Millisecond
 }
 
-// watch checks the machine until the node stops.
+// watch checks the machine until the node stops. It also does the node's other periodic work, which must go on during a stall.
 func (n *Node) watch() {
 	tick := time.NewTicker(max(n.stallTimeout()/healthChecks, time.Millisecond))
 	defer tick.Stop()
-	var committed [healthChecks]int64 // the high watermarks of the last checks
+	var committed [healthChecks]int64 // a ring: the highest high watermark at each check of the last fetch timeout
+	var highest int64
 	var nextHandOver time.Time
-	for i, highest := 0, int64(0); ; i = (i + 1) % healthChecks {
+	for i := 0; ; i = (i + 1) % healthChecks {
 		select {
 		case <-tick.C:
 		case <-n.node.Done():
@@ -42,10 +46,11 @@ func (n *Node) watch() {
 		}
 		n.observeLeader() // a stalled machine is not notified
 		n.endExplainedFailures()
-		if i%(healthChecks/4) == 0 && n.window.Congested() {
+		if i%checksPerTrip == 0 && n.window.Congested() {
 			go n.measureTrip()
 		}
-		s, due := n.node.State(), committed[i]
+		s := n.node.State()
+		due := committed[i]   // from a fetch timeout ago
 		n.local.noteRefill(s) // a later query may find records that are not committed
 		highest = max(highest, int64(s.HighWatermark))
 		committed[i] = highest
@@ -55,19 +60,25 @@ func (n *Node) watch() {
 			}
 			continue
 		}
-		why := fmt.Sprintf("the state machine is more than %v behind: it has applied the log up to offset %d of %d", n.stallTimeout(), s.Applied, highest)
-		if call := n.machine.Call(); call != "" {
-			why += ", and is in a call of " + call
-		}
-		if n.stall.Swap(&why) == nil {
-			n.log().Warn(why)
-		}
+		n.reportStall(s.Applied, highest)
 		if s.Role != core.Leader {
 			n.node.StopWaitingForMachine() // so that these commands are retried at the leader
 		} else if time.Now().After(nextHandOver) {
 			n.handOver(due)
 			nextHandOver = time.Now().Add(n.stallTimeout() / 4)
 		}
+	}
+}
+
+// reportStall updates the explanation of a stall, and logs it once.
+func (n *Node) reportStall(applied, committed int64) {
+	why := fmt.Sprintf("the state machine is more than %v behind: it has applied the log up to offset %d of %d",
+		n.stallTimeout(), applied, committed)
+	if call := n.machine.Call(); call != "" {
+		why += ", and is in a call of " + call
+	}
+	if n.stall.Swap(&why) == nil {
+		n.log().Warn(why)
 	}
 }
 

@@ -71,7 +71,7 @@ func (n *Node) QueryStale(query []byte) ([]byte, error) {
 	}
 	acknowledged := n.local.acknowledged.Load()
 	if n.local.replayed.Load() && acknowledged == 0 {
-		if view, ok := n.machine.TryView(); ok {
+		if view, ok := n.machine.TryView(); ok { // the usual case, which needs no timer
 			return answerQuery(view, query)
 		}
 	}
@@ -81,7 +81,8 @@ func (n *Node) QueryStale(query []byte) ([]byte, error) {
 		if err := n.node.WaitApplied(ctx, needed); err == ErrStopped {
 			return nil, err
 		} else if err != nil {
-			return nil, n.withTrouble(fmt.Errorf("%w: the state machine has applied the log only up to offset %d of %d", ErrBusy, n.node.State().Applied, needed))
+			return nil, n.withTrouble(fmt.Errorf("%w: the state machine has applied the log only up to offset %d of %d",
+				ErrBusy, n.node.State().Applied, needed))
 		}
 		n.local.replayed.Store(true)
 		n.local.acknowledged.CompareAndSwap(acknowledged, 0)

@@ -22,14 +22,17 @@ import (
 // ordinaryLag is a lag that holds back no command. Every result precedes its commit by a moment.
 const ordinaryLag = 20 * time.Millisecond
 
+// lagPrecision merges reports that are closer in time than this part of the lag.
+const lagPrecision = 32
+
 // logLag keeps the commits that a follower lacks.
 type logLag struct {
 	// isAwaiting spares most calls the lock. It is set while there are commits.
 	isAwaiting atomic.Bool
 
-	mu      sync.Mutex // guards the following fields
-	commits []reportedCommit
-	arrived time.Time // when one of them was last seen to have arrived
+	mu      sync.Mutex       // guards the following fields
+	commits []reportedCommit // ascending in offset and time
+	arrived time.Time        // when one of them was last seen to have arrived
 	// shrunk is nil unless commands are held back. It is closed when the first commit arrives.
 	shrunk chan struct{}
 }
@@ -50,8 +53,8 @@ func (n *Node) noteCommit(offset int64) {
 	l.dropUpTo(committedAt(n.node.State()))
 	last := len(l.commits) - 1
 	switch {
-	case last >= 0 && offset <= l.commits[last].offset:
-	case last > 0 && now.Sub(l.commits[last].at) <= now.Sub(l.commits[0].at)/32:
+	case last >= 0 && offset <= l.commits[last].offset: // an earlier report covers it
+	case last > 0 && now.Sub(l.commits[last].at) <= now.Sub(l.commits[0].at)/lagPrecision:
 		l.commits[last].offset = offset // the list grows only with the logarithm of the lag
 	default:
 		l.commits = append(l.commits, reportedCommit{offset, now})
@@ -74,7 +77,7 @@ func (n *Node) currentLag() time.Duration {
 	l := &n.lag
 	lags := func() bool { return len(l.commits) > 0 && time.Since(l.commits[0].at) > ordinaryLag }
 	if !lags() {
-		return 0
+		return 0 // without asking for the node's state
 	}
 	l.dropUpTo(committedAt(n.node.State()))
 	if !lags() {
@@ -98,7 +101,8 @@ func (n *Node) heldUntil(ctx context.Context) <-chan struct{} {
 	isTooLong := min(lag, time.Since(l.arrived)) >= n.stallTimeout()
 	if deadline, ok := ctx.Deadline(); ok {
 		left := time.Until(deadline)
-		isTooLong = lag >= left-left/64 // the command also needs some time at the leader
+		atLeader := left / 64 // the command also needs some time there
+		isTooLong = lag >= left-atLeader
 	}
 	if !isTooLong {
 		return nil

@@ -7,9 +7,11 @@ import (
 	"github.com/quorate/quorate/impl/node"
 )
 
-// machine implements [node.Machine].
+// machine implements [node.Machine]: the replica calls it, from one goroutine, with committed records and snapshots in the order of
+// the log. It passes them through the sessions to the user's machine. Each callback first waits until the Node is complete.
 type machine struct{ n *Node }
 
+// Apply executes the commands of a committed batch.
 func (m machine) Apply(b node.Batch) error {
 	<-m.n.started
 	if mayLackRecords := m.n.local.lostBelow.Load() > m.n.appliedTo; mayLackRecords {
@@ -27,7 +29,7 @@ func (m machine) metered(apply func() error) error {
 		return err
 	}
 	m.n.meter.Add(user.Executed()-before, time.Since(began)-(user.Waited()-waited))
-	if int64(m.n.node.State().HighWatermark) <= m.n.appliedTo {
+	if isCaughtUp := int64(m.n.node.State().HighWatermark) <= m.n.appliedTo; isCaughtUp {
 		user.Idle()
 	}
 	return nil
@@ -54,6 +56,8 @@ func (m machine) each(b node.Batch, apply func(offset int64, record []byte) erro
 	return nil
 }
 
+// Snapshot captures the state, or a checkpoint of a machine on disk. It never waits for a running query, since commands would
+// wait too: it then declines, and asks again later.
 func (m machine) Snapshot() (func(node.SnapshotWriter) error, error) {
 	if m.n.machine.OnDisk() && !m.n.mayCheckpoint() {
 		return nil, node.ErrNoSnapshot
@@ -66,7 +70,7 @@ func (m machine) Snapshot() (func(node.SnapshotWriter) error, error) {
 		return nil, node.ErrNoSnapshot
 	}
 	if resumeDeferred := m.n.deferredSnapshot.Swap(nil); resumeDeferred != nil {
-		(*resumeDeferred)()
+		(*resumeDeferred)() // this call's own pause replaces that of deferSnapshot
 	}
 	capture := m.n.machine.Snapshot
 	if m.n.machine.OnDisk() {
@@ -100,6 +104,7 @@ func (n *Node) deferSnapshot() {
 	}()
 }
 
+// Load replaces the state by a snapshot.
 func (m machine) Load(r node.SnapshotReader) error {
 	<-m.n.started
 	m.n.rollback.noteLoad()

@@ -30,10 +30,13 @@ const (
 	kindTransfer                 // a change
 	kindProgress                 // for any node; the response is its progress, in JSON
 	kindCost                     // the response is a leaderReport, from after the others in the call
-	kindTrip                     // kindRead, but never batched with commands; the response also has the latency of a commit, in nanoseconds
+	kindTrip                     // kindRead in a call of its own; the response also has a commit's latency in nanoseconds
 	kindApplied                  // kindRead that waits for the leader's machine
 	kindExport                   // served only by version 9e644c3d; an exportRequest in JSON, whose response is a chunk
 )
+
+// needsOwnCall reports whether a request is slow or timed, and so must not share a call with others.
+func (k kind) needsOwnCall() bool { return k >= kindAdd && k != kindApplied }
 
 // Response kinds. Except for kindOK, the body is an error text.
 const (
@@ -105,6 +108,7 @@ func parseLeaderReport(m message) (r leaderReport) {
 	return r
 }
 
+// encode writes each message as its kind, the length of its body as a varint, and that body.
 func encode(messages []message) []byte {
 	size := 0
 	for _, m := range messages {
@@ -125,7 +129,8 @@ func decode(b []byte) (messages []message) {
 			return nil
 		}
 		end := 1 + n + int(size)
-		messages, b = append(messages, message{kind: kind(b[0]), body: b[1+n : end : end]}), b[end:]
+		messages = append(messages, message{kind: kind(b[0]), body: b[1+n : end : end]})
+		b = b[end:]
 	}
 	return messages
 }

@@ -16,6 +16,26 @@ import (
 	"github.com/quorate/quorate/impl/replicated/internal/session"
 )
 
+// How a command travels, if Apply is called at a follower:
+//
+//	follower                                          leader
+//	Apply waits for room (overload.go)
+//	numbers the command in a session (group.go)
+//	sends it, with others (groupsend.go) ───────────► proposes it (serve.go)
+//	                                                  the replica commits it (docs/replica.md)
+//	                                                  the machine executes it (machine.go)
+//	waits until its own log has the commit ◄───────── returns the result
+//	(localreads.go), and returns
+//
+// At the leader, a group proposes its commands itself. After a lost response or a change of the leader, the command is sent
+// again with the same number, so the log may have it twice.
+//
+// Invariants:
+//
+//   - Every machine executes a numbered command at most once, and answers a repetition with the first result (package session).
+//   - A result is returned only for a committed command, and only once this node's own reads include it.
+//   - An error without ErrUnknown means that no attempt can take effect.
+
 // Errors, for errors.Is. Check ErrUnknown first: it accompanies other errors, such as that of a context.
 var (
 	// ErrUnknown means that the operation may have taken effect, or may still do so. An operation that fails
@@ -40,50 +60,62 @@ var (
 // Node is a running member of a cluster. Its methods are safe for concurrent use. They wait for a leader
 // and retry until their context ends, so give it a deadline.
 type Node struct {
-	cfg      node.Config
-	observer bool // Config.Observer
-	node     replica
-	started  chan struct{} // closed when the first underlying node has started
-	machine  *session.Machine
-	groups   groups
-	reads    forwarder
-	writes   forwarder
-	stream   stream
-	done     chan struct{}
-	// machineHasReturned is set once the node has stopped, and its last call of the machine has returned.
+	cfg      node.Config // constant once started is closed
+	observer bool        // Config.Observer
+
+	// The replica below. A repair replaces it, while this Node and its machine go on.
+	node    replica
+	started chan struct{} // closed when the first one has started; its callbacks wait for that
+	done    chan struct{} // closed when the last one has stopped
+
+	// The user's machine, with the sessions that make a repeated command harmless.
+	machine *session.Machine
+	callers callers // the calls of it that do not come from the replica
+	// machineHasReturned is set after done is closed, once the replica's last call of the machine has returned.
 	machineHasReturned atomic.Bool
 
+	// Only the machine's goroutine uses these.
+	appliedTo     int64 // the end of the last batch or snapshot that the machine was given
+	missedDigests missedDigests
+
+	// The ways to the leader.
+	groups groups    // commands of Apply and ApplyOnce, in any order
+	stream stream    // commands of Submit, in their order
+	reads  forwarder // a follower's requests for a read index
+	writes forwarder // its other small requests
+
+	// The current leadership (leadership.go). Its context ends when the leader or the epoch changes, or the node stops.
+	mu            sync.Mutex // guards this group
+	term          term
+	leadership    context.Context
+	endLeadership context.CancelFunc
+
+	// When a command may be sent (overload.go, loglag.go). These only delay commands, or refuse them before they have an effect.
+	window               *flow.Window // has a ticket for each command in flight
 	lag                  logLag
-	window               *flow.Window
-	measuresTrip         atomic.Bool
-	meter                flow.Meter   // of this node's machine
-	leaderCost           atomic.Int64 // as the leader has reported it to this follower, or 0
+	meter                flow.Meter   // the cost of a command for this node's machine
+	leaderCost           atomic.Int64 // that for the leader's, as it has reported it to this follower, or 0
 	leaderTakesLongCalls atomic.Bool  // as its last response has shown
+	measuresTrip         atomic.Bool  // measureTrip is running
 
-	stall  atomic.Pointer[string] // explains a stall of the machine, or is nil
-	local  localReads
-	source source
-	// whyNoSession is the latest failure of an attempt to open a session, until that has ended.
-	whyNoSession atomic.Pointer[string]
-	// Each counts the failures of one kind of call, since its last success.
-	failedWrites, failedReads failures
+	// How far the machine must be before QueryStale answers.
+	local localReads
 
-	callers  callers
-	rollback *rollback
-
-	appliedTo        int64 // the end of the last batch or snapshot that the machine was given; only its goroutine uses it
-	checkpoints      checkpoints
-	deferredSnapshot atomic.Pointer[func()] // resumes the queries that wait for it, or is nil
-	missedDigests    missedDigests
-
+	// Snapshots, and a machine on disk (machine.go, disk.go, rewind.go, oldleader.go).
+	deferredSnapshot  atomic.Pointer[func()] // resumes the queries that wait for a snapshot, or is nil
+	checkpoints       checkpoints
 	lacksResultsBelow atomic.Int64 // see resultsFromFile; 0 without it
 	pulling           iolock.Mutex // held while another node's state is staged
 
-	// leadership ends when the leader changes or the node stops.
-	mu            sync.Mutex
-	leadership    context.Context // guarded by mu
-	endLeadership context.CancelFunc
-	term          term // guarded by mu
+	// What Open needs until it has succeeded.
+	source   source // of a restore
+	rollback *rollback
+
+	// What Status and errors report.
+	stall        atomic.Pointer[string] // explains a stall of the machine, or is nil
+	whyNoSession atomic.Pointer[string] // the latest failure of an attempt to open a session, until that has ended
+	failedWrites failures
+	failedReads  failures
 }
 
 func (n *Node) key() core.ReplicaKey {
@@ -92,6 +124,20 @@ func (n *Node) key() core.ReplicaKey {
 
 func (n *Node) log() *slog.Logger {
 	return cmp.Or(n.cfg.Logger, slog.Default()).With("node", int(n.cfg.ID))
+}
+
+// Done is closed when the node has stopped, by Close or after a failure.
+func (n *Node) Done() <-chan struct{} { return n.done }
+
+// Err returns the failure that stopped the node, or nil.
+func (n *Node) Err() error { return n.node.Err() }
+
+// Snapshot takes a snapshot on this node now, and returns when it is durable or has failed.
+func (n *Node) Snapshot(ctx context.Context) error {
+	ctx, giveBack := borrow(ctx)
+	defer giveBack()
+	_, err := n.node.Snapshot(ctx)
+	return err
 }
 
 // Close stops the node, which stays a member. A leader resigns first. Once Close has returned nil, no method of the machine
@@ -135,61 +181,4 @@ func (n *Node) failure() error {
 		return errors.New("the last call of the state machine has failed after the node had stopped, so its state is invalid")
 	}
 	return nil
-}
-
-// Done is closed when the node has stopped, by Close or after a failure.
-func (n *Node) Done() <-chan struct{} { return n.done }
-
-// Err returns the failure that stopped the node, or nil.
-func (n *Node) Err() error { return n.node.Err() }
-
-// Snapshot takes a snapshot on this node now, and returns when it is durable or has failed.
-func (n *Node) Snapshot(ctx context.Context) error {
-	ctx, giveBack := borrow(ctx)
-	defer giveBack()
-	_, err := n.node.Snapshot(ctx)
-	return err
-}
-
-// currentLeadership returns a context that ends when the leader changes.
-func (n *Node) currentLeadership() context.Context {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return n.leadership
-}
-
-// observeLeader ends the current leadership if the leader or the epoch has changed. It returns the one that follows.
-func (n *Node) observeLeader() (context.Context, term) {
-	n.mu.Lock()
-	s := n.node.State()
-	now := term{leaderOf(s), s.Epoch}
-	changed := now != n.term
-	if changed {
-		n.term = now
-		n.window.Reset()
-		n.leaderCost.Store(0)
-		n.leaderTakesLongCalls.Store(false)
-		n.endLeadership()
-		n.leadership, n.endLeadership = context.WithCancel(context.Background())
-	}
-	leadership := n.leadership
-	n.mu.Unlock()
-	if changed && now.leader >= 0 {
-		n.log().Info("new leader", "leader", now.leader, "epoch", int(now.epoch))
-	}
-	return leadership, now
-}
-
-// term is a leader, or -1, with its epoch.
-type term struct {
-	leader int
-	epoch  core.Epoch
-}
-
-// leaderOf returns the leader in a state, or -1.
-func leaderOf(s node.State) int {
-	if s.Role != core.Leader && s.Role != core.Follower {
-		return -1
-	}
-	return int(s.Leader)
 }

@@ -42,7 +42,7 @@ func (n *Node) stageFromLeader(ctx context.Context, r node.SnapshotReader, need 
 		}
 		return err
 	}
-	if n.machine.Index() >= need {
+	if n.machine.Index() >= need { // the machine has that state, which only has to be durable
 		return n.syncWithin(ctx)
 	}
 	return n.pull(ctx, leader, addr, exportRequest{ID: rand.Uint64(), Need: need, End: r.ID().End})
@@ -72,7 +72,7 @@ func (n *Node) pull(ctx context.Context, id core.ReplicaID, addr string, q expor
 			case r.kind == kindOK:
 				q.Chunk++
 				return r.body, nil
-			case r.kind != kindRetry || len(r.body) > 0:
+			case r.kind != kindRetry || len(r.body) > 0: // a retry without a text means that the chunk is not ready yet
 				return nil, errors.New(string(r.body))
 			}
 		}

@@ -16,6 +16,12 @@ import (
 	"github.com/quorate/quorate/impl/replicated/internal/session"
 )
 
+// Open has three parts: it builds the Node, starts its replica, and waits until the node is ready to serve. The supervisor does the
+// second, and calls back to prepare the directory (program.go).
+//
+// A failed Open leaves nothing running that the next one does not wait for. Before the start, nothing runs. A failed start
+// releases what it holds. After the start, abortOpen closes the node and resets the machine (failedopen.go).
+
 // machineTimeout is how long Close waits for a call of the machine.
 const machineTimeout = 2 * time.Second
 
@@ -27,7 +33,7 @@ const machineTimeout = 2 * time.Second
 // if it has executed commands, and ctx does not limit that Restore. If the error says that the node is still closing, another
 // method may still run. The next Open with that machine waits for it, but do not give its storage to a new machine.
 func Open(ctx context.Context, cfg Config) (*Node, error) {
-	ctx, giveBack := borrow(ctx)
+	ctx, giveBack := borrow(ctx) // the node's goroutines must not use the caller's context after Open has returned
 	defer giveBack()
 	n, err := open(ctx, cfg)
 	if err != nil {
@@ -43,53 +49,16 @@ func open(ctx context.Context, cfg Config) (*Node, error) {
 	if err := awaitFailedOpen(ctx, &cfg); err != nil {
 		return nil, err
 	}
-	n := &Node{cfg: cfg.node(), observer: cfg.Observer, machine: session.New(cfg.Machine), started: make(chan struct{}), done: make(chan struct{})}
-	n.window, n.rollback = flow.NewWindow(), newRollback(cfg.Machine)
-	n.stream.n, n.groups.n = n, n
-	n.reads.call, n.writes.call = n.callInLeadership, n.callInLeadership
-	n.leadership, n.endLeadership = context.WithCancel(context.Background())
-	n.cfg.Machine, n.cfg.OnCall, n.cfg.PrepareSnapshot = machine{n}, n.onCall, n.prepareSnapshot
-	// Every version skips a command of an unknown session, and no session is opened at offset 0.
-	n.cfg.NoOp = session.AppendCommandRecord(nil, session.Header{}, nil)
-	if err := n.cfg.Core.CheckTimes(); err != nil {
+	n, err := newNode(&cfg)
+	if err != nil {
 		return nil, err
 	}
-	if err := n.useMachine(cfg.Machine); err != nil {
+	found, err := n.start(ctx, &cfg)
+	if err != nil {
 		return nil, err
 	}
-	n.cfg.Properties = path.Join(cfg.Dir, metaprops.FileName)
-	if cfg.OpenListener != nil && n.cfg.Listener == nil {
-		listener, err := cfg.OpenListener(ctx, "tcp", n.cfg.Listen)
-		if err != nil {
-			return nil, fmt.Errorf("Config.OpenListener: %w", err)
-		}
-		n.cfg.Listener = listener // the supervisor closes it, also if its start fails
-	}
-	p := &program{n: n, cfg: cfg}
-	n.node = replica{supervisor.New(&n.cfg, p)}
-	if err := n.node.Start(ctx); err != nil {
-		return nil, err
-	}
-	d := *p.found
-	go func() {
-		<-n.node.Done()
-		if err := n.node.Err(); err != nil && p.previous == n.node.Node() { // the restart has failed
-			n.log().Error("stopped", "error", err)
-		}
-		n.mu.Lock()
-		n.endLeadership()
-		n.mu.Unlock()
-		p.unregister()
-		close(n.done)
-		n.node.Node().WaitForMachine()
-		n.machineHasReturned.Store(true)
-	}()
-	go n.watch()
-	if trouble := n.observerTrouble(); trouble != "" {
-		n.log().Warn(trouble)
-	}
-	err := n.awaitReady(ctx, &cfg, d)
-	if err == nil && n.source.dir != "" {
+	err = n.awaitReady(ctx, &cfg, found)
+	if isRestored := n.source.dir != ""; isRestored && err == nil {
 		err = endRestore(fileSystem(&n.cfg), cfg.Dir)
 	}
 	if err != nil {
@@ -99,45 +68,34 @@ func open(ctx context.Context, cfg Config) (*Node, error) {
 	return n, nil
 }
 
-// catchUp waits until the machine has executed the cluster's commands, for Open.
-func (n *Node) catchUp(ctx context.Context) error {
-	n.rollback.admitCommands()
-	return n.barrier(ctx)
-}
+// newNode returns a Node that has no replica yet, and has written nothing.
+func newNode(cfg *Config) (*Node, error) {
+	n := &Node{
+		cfg:      cfg.node(),
+		observer: cfg.Observer,
+		started:  make(chan struct{}),
+		done:     make(chan struct{}),
+		machine:  session.New(cfg.Machine),
+		window:   flow.NewWindow(),
+		rollback: newRollback(cfg.Machine),
+	}
+	n.leadership, n.endLeadership = context.WithCancel(context.Background())
+	n.groups.n = n
+	n.stream.n = n
+	n.reads.call = n.callInLeadership
+	n.writes.call = n.callInLeadership
 
-// catchUpOnce is catchUp for an observer, until that has succeeded once in its directory. Later starts need no leader.
-func (n *Node) catchUpOnce(ctx context.Context) error {
-	fsys, name := fileSystem(&n.cfg), path.Join(n.cfg.Dir, joiningFile)
-	if text, err := fs.ReadFile(fsys, name); err == nil && string(text) != neverCaughtUp {
-		return nil
+	// The replica calls back for committed records, for other nodes' requests, and before it installs a snapshot.
+	n.cfg.Machine = machine{n}
+	n.cfg.OnCall = n.onCall
+	n.cfg.PrepareSnapshot = n.prepareSnapshot
+	// Every version skips a command of an unknown session, and no session is opened at offset 0.
+	n.cfg.NoOp = session.AppendCommandRecord(nil, session.Header{}, nil)
+	n.cfg.Properties = path.Join(cfg.Dir, metaprops.FileName)
+	if err := n.cfg.Core.CheckTimes(); err != nil {
+		return nil, err
 	}
-	if err := n.catchUp(ctx); err != nil {
-		return err
-	}
-	return fs.WriteFile(fsys, name, nil)
-}
-
-// awaitReady waits until the machine is restored, and a new node has joined its cluster.
-func (n *Node) awaitReady(ctx context.Context, cfg *Config, d directory) error {
-	if err := n.node.WaitApplied(ctx, 0); err != nil {
-		return fmt.Errorf("restore the state machine: %w", err)
-	}
-	if err := n.checkIndex(); err != nil {
-		return err
-	}
-	rejoins, err := n.removeFormerSelf(ctx)
-	switch {
-	case err != nil:
-		return err
-	case (d.joining || rejoins) && !cfg.Observer:
-		return n.join(ctx)
-	case d.joining:
-		return n.catchUpOnce(ctx)
-	case d.isNew && cfg.Bootstrap && len(cfg.sortedJoin()) > 1:
-		// If the only voter acknowledged a command and lost its disk, all nodes would be empty again.
-		return n.await(ctx, "another node to join", func(s node.State) bool { return len(s.VoterSet.Voters) > 1 })
-	}
-	return nil
+	return n, n.useMachine(cfg.Machine)
 }
 
 // useMachine adapts the node to the kind of the user's machine.
@@ -153,7 +111,88 @@ func (n *Node) useMachine(m StateMachine) (err error) {
 	}
 	if user, ok := m.(BatchMachine); ok {
 		n.cfg.Machine = groupMachine{machine{n}, user}
-		n.meter.HasFixedTime = true
+		n.meter.HasFixedTime = true // a transaction has a cost of its own
 	}
 	return nil
+}
+
+// start starts the replica and the node's own goroutines. It returns the directory as it was before.
+func (n *Node) start(ctx context.Context, cfg *Config) (found directory, err error) {
+	if cfg.OpenListener != nil && n.cfg.Listener == nil {
+		listener, err := cfg.OpenListener(ctx, "tcp", n.cfg.Listen)
+		if err != nil {
+			return found, fmt.Errorf("Config.OpenListener: %w", err)
+		}
+		n.cfg.Listener = listener // the supervisor closes it, also if its start fails
+	}
+	p := &program{n: n, cfg: *cfg}
+	n.node = replica{supervisor.New(&n.cfg, p)}
+	if err := n.node.Start(ctx); err != nil {
+		return found, err
+	}
+	found = *p.found
+	go n.awaitStop(p)
+	go n.watch()
+	if trouble := n.observerTrouble(); trouble != "" {
+		n.log().Warn(trouble)
+	}
+	return found, nil
+}
+
+// awaitStop cleans up when the supervisor has ended, after Close or a failure.
+func (n *Node) awaitStop(p *program) {
+	<-n.node.Done()
+	last := n.node.now()
+	// A replica logs its own failure. If the last one stopped for a repair, the error is that of the next start.
+	if err := n.node.Err(); err != nil && p.previous == last {
+		n.log().Error("stopped", "error", err)
+	}
+	n.mu.Lock()
+	n.endLeadership()
+	n.mu.Unlock()
+	p.unregister()
+	close(n.done) // before the wait, since Close must return even if the machine does not
+	last.WaitForMachine()
+	n.machineHasReturned.Store(true)
+}
+
+// awaitReady waits until the machine is restored, and a new node has joined its cluster. found is the directory before the start.
+func (n *Node) awaitReady(ctx context.Context, cfg *Config, found directory) error {
+	if err := n.node.WaitApplied(ctx, 0); err != nil { // that needs only the latest snapshot
+		return fmt.Errorf("restore the state machine: %w", err)
+	}
+	if err := n.checkIndex(); err != nil {
+		return err
+	}
+	rejoins, err := n.removeFormerSelf(ctx)
+	switch {
+	case err != nil:
+		return err
+	case (found.joining || rejoins) && !cfg.Observer:
+		return n.join(ctx)
+	case found.joining: // an observer
+		return n.catchUpOnce(ctx)
+	case found.isNew && cfg.Bootstrap && len(cfg.sortedJoin()) > 1:
+		// This node has created the cluster. If it acknowledged a command alone and lost its disk, all nodes would be empty again.
+		return n.await(ctx, "another node to join", func(s node.State) bool { return len(s.VoterSet.Voters) > 1 })
+	}
+	return nil // a restart needs no other node
+}
+
+// catchUp waits until the machine has executed the cluster's commands, for Open.
+func (n *Node) catchUp(ctx context.Context) error {
+	n.rollback.admitCommands() // the first command would otherwise wait for Open
+	return n.barrier(ctx)
+}
+
+// catchUpOnce is catchUp for an observer, until that has succeeded once in its directory. Later starts need no leader.
+func (n *Node) catchUpOnce(ctx context.Context) error {
+	fsys, name := fileSystem(&n.cfg), path.Join(n.cfg.Dir, joiningFile)
+	if text, err := fs.ReadFile(fsys, name); err == nil && string(text) != neverCaughtUp {
+		return nil
+	}
+	if err := n.catchUp(ctx); err != nil {
+		return err
+	}
+	return fs.WriteFile(fsys, name, nil)
 }

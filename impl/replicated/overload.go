@@ -12,6 +12,11 @@ import (
 	"github.com/quorate/quorate/impl/replicated/internal/session"
 )
 
+// A committed command must be executed, even if its caller has long given up. If callers could add commands faster than the
+// machine executes them, the log would fill with such work, and every new command would time out behind it. So commands wait
+// here instead, where giving up costs nothing. Each node admits only as many as the leader's machine executes in a short time
+// (package flow), and the leader refuses further ones if it falls behind nevertheless.
+
 // maxLeaderLag bounds the work in a leader's log. The nodes' windows stay below it, unless a node has an older
 // version or commands suddenly cost more.
 const maxLeaderLag = time.Second
@@ -39,7 +44,7 @@ func (n *Node) enter(ctx context.Context, size int, waitsSince time.Time) (flow.
 		if n.heldUntil(ctx) == nil {
 			return ticket, nil
 		}
-		n.window.GiveBack(ticket)
+		n.window.GiveBack(ticket) // a command that is held back must not take the place of one that may be sent
 		if err := n.holdBack(ctx); err != nil {
 			return flow.Ticket{}, err
 		}
@@ -97,5 +102,6 @@ func (n *Node) isTooMuchWork(commands int) bool {
 // overloaded reports whether this node's machine is too far behind for another command.
 func (n *Node) overloaded(s *node.State) bool {
 	behind := int64(s.HighWatermark) - s.Applied
+	// One command may take any time, so it alone is no overload.
 	return behind > 1 && time.Duration(behind)*n.meter.Cost() > maxLeaderLag
 }

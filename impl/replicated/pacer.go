@@ -22,12 +22,14 @@ const (
 
 // pacer decides when a follower's calls to the leader start. Requests that arrive meanwhile share a call.
 type pacer struct {
-	mu        sync.Mutex
-	waiting   []chan struct{} // each is closed when its call may start; all calls but the last are full
-	calls     int
-	timer     *time.Timer   // calls admit
-	next      time.Time     // when the next spaced call may start
-	took      time.Duration // the average time of a call
+	mu      sync.Mutex
+	waiting []chan struct{} // each is closed when its call may start; all calls but the last are full
+	calls   int             // in flight, at most maxCalls
+	timer   *time.Timer     // calls admit
+	next    time.Time       // when the next spaced call may start
+	took    time.Duration   // the average time of a call
+
+	// While there are holds, no call that could still grow starts before heldUntil.
 	holds     int
 	heldUntil time.Time
 }
@@ -49,14 +51,14 @@ func (p *pacer) do(call func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.calls--
-	p.took = (7*cmp.Or(p.took, took) + took) / 8
+	p.took = (7*cmp.Or(p.took, took) + took) / 8 // a moving average of about eight calls
 	p.admit()
 }
 
 // admit starts the calls that are due. The caller holds the lock.
 func (p *pacer) admit() {
 	for len(p.waiting) > 0 && p.calls < maxCalls {
-		mayGrow := len(p.waiting) == 1
+		mayGrow := len(p.waiting) == 1 // a full call gains nothing by waiting
 		if wait := p.delay(); mayGrow && wait > 0 {
 			p.setTimer(wait)
 			return

@@ -18,8 +18,11 @@ import (
 	"github.com/quorate/quorate/traces/event/setup"
 )
 
-// program implements [supervisor.Program]. It completes n.cfg until the first underlying node has started. The later ones
-// continue with the machine's state.
+// program implements [supervisor.Program], which starts the underlying node, and a new one after each repair. For each start,
+// the supervisor calls Configure, repairs the directory if necessary, calls Prepare, starts the node, and calls Started.
+//
+// The first start may create the directory, and completes n.cfg with its ids. A later one creates nothing, and continues with
+// the machine's state.
 type program struct {
 	n   *Node
 	cfg Config
@@ -30,6 +33,7 @@ type program struct {
 	tracker  *metrics.Tracker
 }
 
+// Configure returns the settings for a repair. previous is nil before the first start.
 func (p *program) Configure(previous *node.Node) (node.Config, recovery.HealOptions, error) {
 	n, cfg := p.n, p.n.cfg
 	p.previous = previous
@@ -47,6 +51,7 @@ func (p *program) Configure(previous *node.Node) (node.Config, recovery.HealOpti
 	return cfg, heal, nil
 }
 
+// Prepare locks the directory, and returns the configuration of the next node.
 func (p *program) Prepare(ctx context.Context) (cfg node.Config, err error) {
 	n := p.n
 	d, err := p.cfg.lockDir(&n.cfg, p.previous != nil)
@@ -98,13 +103,15 @@ func (p *program) prepareFirst(ctx context.Context, d *directory) (err error) {
 			return err
 		}
 	}
+	// The first start may be attempted again, for example after a shortage. It must then not restore again, or take the directory
+	// that it has just created for an old one.
 	p.cfg.Restore = ""
 	p.found = cmp.Or(p.found, d)
 	if err := dropPartialStates(&n.cfg); err != nil {
 		return err
 	}
 	committed, err := driver.ReadCommitted(fileSystem(&n.cfg), path.Join(p.cfg.Dir, metadata.LogDir))
-	n.local.replayTo = max(int64(committed), 1)
+	n.local.replayTo = max(int64(committed), 1) // a query waits at least for the snapshot, or the first record
 	return err
 }
 
@@ -117,7 +124,8 @@ func (p *program) identify(ctx context.Context, d *directory) (err error) {
 			return err
 		}
 	}
-	if past.HadCluster() && !slices.ContainsFunc(p.cfg.Join, func(addr string) bool { return addr != p.cfg.Addr }) {
+	knowsOthers := slices.ContainsFunc(p.cfg.Join, func(addr string) bool { return addr != p.cfg.Addr })
+	if past.HadCluster() && !knowsOthers {
 		return fmt.Errorf("no cluster is created, since %v. Check that the right volume is mounted, "+
 			"or list other members in Config.Join", past)
 	}
@@ -126,12 +134,12 @@ func (p *program) identify(ctx context.Context, d *directory) (err error) {
 		cluster, p.creation, err = p.cfg.findCluster(ctx, p.n.node.Supervisor, past)
 	}
 	d.joining = cluster != ""
-	d.meta = metaprops.Properties{
-		Version: 1, NodeID: int32(p.cfg.ID), Directory: metaprops.NewDirectoryID(), ClusterID: cmp.Or(cluster, metaprops.NewDirectoryID().String()),
-	}
+	d.meta = metaprops.Properties{Version: 1, NodeID: int32(p.cfg.ID), Directory: metaprops.NewDirectoryID()}
+	d.meta.ClusterID = cmp.Or(cluster, metaprops.NewDirectoryID().String()) // both ids have the same form
 	return err
 }
 
+// Started completes the Node after the first start, and lets the replica's callbacks run.
 func (p *program) Started(started *node.Node) {
 	if p.previous != nil {
 		return
@@ -148,7 +156,7 @@ func (p *program) Started(started *node.Node) {
 }
 
 func (p *program) Ended(_ *node.Node, err error) error {
-	if p.n.node.Node() == nil { // another attempt may have other ids
+	if hasNeverStarted := p.n.node.Node() == nil; hasNeverStarted { // another attempt may have other ids
 		p.unregister()
 	}
 	return err
@@ -166,6 +174,6 @@ func (p *program) Report(s supervisor.Status) {
 		p.tracker.SetImpaired(s.Impairment)
 	}
 	if s.Impairment.Text != "" && p.n.node.Node() != nil {
-		p.n.observeLeader()
+		p.n.observeLeader() // a node under repair has no leader, which ends the calls that wait for it
 	}
 }

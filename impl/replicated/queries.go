@@ -10,6 +10,10 @@ import (
 	"github.com/quorate/quorate/impl/replicated/internal/session"
 )
 
+// A linearizable query has two parts. The leader confirms that it still leads, and returns its high watermark, the read index.
+// Then this node waits until its own machine has reached that offset, and asks it. So queries add nothing to the leader's log
+// or to its machine's work.
+
 // Query answers a query from this node's machine, after the machine has applied every command that completed before
 // the call. It is linearizable, and writes nothing to the log. If ctx ends, the machine's Query may still be running.
 func (n *Node) Query(ctx context.Context, query []byte) (result []byte, err error) {
@@ -29,6 +33,7 @@ func (n *Node) Query(ctx context.Context, query []byte) (result []byte, err erro
 		defer n.callers.end()
 		return answerQuery(view, query)
 	}
+	// The machine's Query cannot be interrupted, so it runs beside the caller, with its own copy of the query.
 	type outcome struct {
 		result   []byte
 		err      error

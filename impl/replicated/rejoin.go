@@ -48,7 +48,7 @@ func (n *Node) removeFormerSelf(ctx context.Context) (joins bool, err error) {
 	fsys := fileSystem(&n.cfg)
 	v, listed := n.node.State().VoterSet.Find(n.cfg.ID)
 	joins = listed && slices.Contains(ids, v.Key.Directory.String())
-	if joins {
+	if joins { // the file comes first, so that the node still joins if it crashes after its removal
 		if err := fs.WriteFile(fsys, path.Join(n.cfg.Dir, joiningFile), nil); err != nil {
 			return false, err
 		}

@@ -13,6 +13,7 @@ import (
 // that this package uses. During a repair they fail as at a node without a leader, so that their callers retry.
 type replica struct{ *supervisor.Supervisor }
 
+// now returns the current node, or the last one during a repair and after a stop.
 func (r replica) now() *node.Node { return r.Node() }
 
 // State returns the state of the current node. During a repair, or without its volume, that has no leader.
@@ -33,6 +34,7 @@ func (r replica) Trouble() string {
 	return r.now().Trouble()
 }
 
+// WaitApplied and Snapshot need no leader, so they wait for the end of a repair and go on at the next node.
 func (r replica) WaitApplied(ctx context.Context, offset int64) error {
 	return r.Again(ctx, func(n *node.Node) error { return n.WaitApplied(ctx, offset) })
 }

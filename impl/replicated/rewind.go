@@ -67,7 +67,8 @@ func (n *Node) checkResults(offset int64) error {
 // nil. A checkpoint without a state needs a machine that has reached it.
 func (n *Node) canLoad(latest *snapshot.Reader, logStart int64) bool {
 	if latest == nil {
-		return max(logStart, n.lacksResultsBelow.Load()) == 0 || n.machine.Index() == 0
+		hasAllResults := max(logStart, n.lacksResultsBelow.Load()) == 0
+		return hasAllResults || n.machine.Index() == 0 // a replay from offset 0 needs the result of each skipped command
 	}
 	header, err := readHeader(latest)
 	return err == nil && (header.HasState || header.Need <= n.machine.Index())

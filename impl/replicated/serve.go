@@ -15,6 +15,9 @@ import (
 	"github.com/quorate/quorate/impl/replicated/internal/session"
 )
 
+// The leader's side of a call, and of its own requests. It makes one attempt at each request and never retries: the response
+// says whether the caller may. Commands are proposed in the order of the call, and answered once the machine has executed them.
+
 const (
 	// maxResponseBytes bounds the results in one response, except for the first. The others are retried.
 	maxResponseBytes = 16 << 20
@@ -25,7 +28,7 @@ const (
 // onCall serves the requests of another node.
 func (n *Node) onCall(ctx context.Context, call []byte) []byte {
 	<-n.started
-	if len(call) == 0 {
+	if len(call) == 0 { // a new node looks for its cluster (discover.go)
 		return n.describeCluster(ctx)
 	}
 	requests := decode(call)
@@ -61,7 +64,7 @@ func (n *Node) serveAll(ctx context.Context, requests []message) []message {
 	var serving sync.WaitGroup
 	for i, q := range requests {
 		switch {
-		case q.kind == kindCost:
+		case q.kind == kindCost: // onCall answers it after the others
 		case q.kind == kindRead:
 			reads = append(reads, i)
 		case q.kind == kindCommand && isCommand(q.body):
@@ -111,7 +114,8 @@ func (n *Node) serveInOrder(ctx context.Context, requests []message, indexes []i
 		return
 	}
 	n.machine.Results(records, base, func(h session.Header, result []byte, outcome session.Outcome) {
-		responses[indexes[0]], indexes = commandResponse(h, result, outcome), indexes[1:]
+		responses[indexes[0]] = commandResponse(h, result, outcome)
+		indexes = indexes[1:]
 	})
 }
 
@@ -152,7 +156,8 @@ func (n *Node) serve(ctx context.Context, q message) message {
 		offset, err = n.node.ReadIndex(ctx)
 		return response(binary.AppendVarint(binary.AppendVarint(nil, offset), int64(n.node.Node().CommitLatency())), err)
 	case kindOpen:
-		if len(q.body) != 8 {
+		const nonceSize = 8
+		if len(q.body) != nonceSize {
 			return failure(kindRefused, "the request is malformed")
 		}
 		offset, _, err = n.node.Propose(ctx, [][]byte{session.OpenRecord(binary.BigEndian.Uint64(q.body))})
@@ -181,6 +186,7 @@ func (n *Node) appendResults(responses []message, records [][]byte, base int64) 
 	return responses
 }
 
+// commandResponse converts what the sessions know of a command that is in the log.
 func commandResponse(h session.Header, result []byte, outcome session.Outcome) message {
 	switch outcome {
 	case session.Executed:
@@ -214,7 +220,7 @@ func response(body []byte, err error) message {
 	case op.Code == core.DuplicateVoter, op.Code == core.VoterNotFound:
 		// The voters have changed since serveChange read them, perhaps by an earlier attempt at the same change.
 		return failure(kindRetry, "%v", err)
-	case op.Code == core.None, op.Code == core.RequestTimedOut, op.Code == core.ThrottlingQuotaExceeded:
+	case op.Code == core.None, op.Code == core.RequestTimedOut, op.Code == core.ThrottlingQuotaExceeded: // these pass
 		return failure(kindRetry, "%v", err)
 	}
 	return failure(kindRefused, "%v", err)

@@ -25,6 +25,7 @@ import (
 // maxStreamBytes bounds a batch.
 const maxStreamBytes = session.MaxCommand
 
+// stream queues the commands of Submit. One goroutine sends them, and runs only while the queue has entries.
 type stream struct {
 	n *Node
 
@@ -105,7 +106,7 @@ func (s *stream) sendBatch(first *entry) {
 	b := new(streamBatch)
 	size := len(first.command)
 	var err error
-	if s.n.heldUntil(first.ctx) != nil || !s.n.window.Extend(&b.ticket, size) {
+	if !s.admit(b, first) {
 		ctx, giveBack := borrow(first.ctx)
 		giveBack() // the entry may end during the wait
 		s.unlocked(func() { b.ticket, err = s.n.enter(ctx, size, time.Time{}) })
@@ -134,6 +135,11 @@ func (s *stream) sendBatch(first *entry) {
 	s.n.leave(b.ticket, slices.ContainsFunc(b.entries, (*entry).isGap))
 }
 
+// admit extends a batch's ticket by a command, unless that would have to wait.
+func (s *stream) admit(b *streamBatch, e *entry) bool {
+	return s.n.heldUntil(e.ctx) == nil && s.n.window.Extend(&b.ticket, len(e.command))
+}
+
 // fill moves commands from the queue to a batch, whose ticket covers the first, and numbers them.
 func (s *stream) fill(b *streamBatch, first *entry) {
 	size, limit := 0, s.batchLimit()
@@ -144,12 +150,12 @@ func (s *stream) fill(b *streamBatch, first *entry) {
 			continue
 		}
 		size += len(e.command)
-		fits := e == first || size <= maxStreamBytes && s.n.heldUntil(e.ctx) == nil && s.n.window.Extend(&b.ticket, len(e.command))
-		if !fits {
-			return
+		if e != first && (size > maxStreamBytes || !s.admit(b, e)) {
+			return // and not continue, which would change the order
 		}
 		s.queue.Remove(e.queued)
-		e.queued, e.batch, e.seq = nil, b, s.nextSeq
+		e.queued, e.batch = nil, b
+		e.seq = s.nextSeq
 		s.nextSeq++
 		b.entries = append(b.entries, e)
 		b.waiting++
@@ -173,9 +179,11 @@ func (s *stream) measure(b *streamBatch, took time.Duration) {
 	trip := s.n.window.Trip()
 	took -= max(0, trip-work/2) // the first batches are shorter than the window will allow, and so spend more time in transit
 	slowdown := min(float64(took)/float64(max(work, 1)), maxSlowdown)
+	// A small batch, or one that the window has not limited, says little about the machine.
 	machineIsLimit := b.ticket.Full() && trip > 0 && work >= flow.Backlog/4
 	if slowdown < s.slowdown {
-		s.slowdown -= (s.slowdown - slowdown) / 16 // one quick batch must not admit a long queue
+		const batchesToFall = 16
+		s.slowdown -= (s.slowdown - slowdown) / batchesToFall // one quick batch must not admit a long queue
 	} else if machineIsLimit {
 		s.slowdown = slowdown
 	}
@@ -266,10 +274,11 @@ func (s *stream) settle(b *streamBatch, sent []*entry, responses []message) {
 		switch {
 		case r.endsSession():
 			s.isOpen = false
-		case e.ended:
+		case e.ended: // its caller has given up
 		case e.executed:
 			e.result = r.body
-			executed, resultBytes = append(executed, e), resultBytes+len(r.body)
+			executed = append(executed, e)
+			resultBytes += len(r.body)
 		case r.asksForRetry():
 			s.reason = string(r.body)
 		default:

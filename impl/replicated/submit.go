@@ -11,6 +11,9 @@ import (
 )
 
 // This file is the callers' side of the stream: how commands enter its queue, and how they end.
+//
+// Invariants: an entry is in the queue or in one batch until it ends, and it ends once. submitted and submittedBytes count the
+// submissions that have not ended.
 
 // Limits on the pending commands of Submit. The lag is the time that the machine needs for them.
 const (
@@ -81,7 +84,7 @@ type watch struct {
 func (s *stream) accepts(ctx context.Context, size int) bool {
 	count := s.submitted.Load() + 1
 	if count == 1 {
-		return true
+		return true // one command is always accepted, or a slow machine would get none
 	}
 	lag := time.Duration(count) * s.n.cost()
 	if count > maxSubmitted || s.submittedBytes+size > maxSubmittedBytes || lag > maxSubmittedLag {
@@ -130,7 +133,8 @@ func (s *stream) add(ctx context.Context, kind entryKind, command []byte) *Futur
 	return &e.Future
 }
 
-// watchContext makes an entry end with its context. The caller holds the lock.
+// watchContext makes an entry end with its context. A series of calls with one context shares a watch, which saves a registration
+// for each. The caller holds the lock.
 func (s *stream) watchContext(e *entry) {
 	w := s.watch
 	isActive := w != nil && w.waiting > 0
@@ -159,11 +163,11 @@ func (s *stream) giveUp(w *watch) {
 func (s *stream) endIfAbandoned(e *entry, trouble string) {
 	switch {
 	case e.ended || e.ctx.Err() == nil:
-	case e.batch == nil:
+	case e.batch == nil: // it was never sent
 		s.fail(e, e.ctx.Err(), cmp.Or(trouble, s.n.whyNotProposed()))
 	case !e.executed:
 		s.fail(e, e.ctx.Err(), cmp.Or(trouble, s.reason))
-	case s.n.acknowledge(e.applied):
+	case s.n.acknowledge(e.applied): // it has its result, and only waits for this node's machine
 		s.end(e)
 	default:
 		s.fail(e, e.ctx.Err(), reasonCommitUnknown)
@@ -175,7 +179,7 @@ func (s *stream) fail(e *entry, cause error, reason string) {
 	if e.ended {
 		return
 	}
-	if e.kind == submission && e.mayHaveEffect() && !e.executed {
+	if e.kind == submission && e.mayHaveEffect() && !e.executed { // a delayed attempt must not run after a later Apply
 		s.unfenced.Store(max(s.unfenced.Load(), e.seq+1))
 	}
 	e.result, e.err = nil, s.n.opError(cause, reason, e.mayHaveEffect())
@@ -210,6 +214,7 @@ func (s *stream) end(e *entry) {
 		s.n.failedWrites.note(e.err)
 	}
 	e.ended = true
-	e.ctx, e.command, e.watch, e.queued, e.batch = nil, nil, nil, nil, nil
+	e.ctx, e.command = nil, nil
+	e.watch, e.queued, e.batch = nil, nil, nil
 	e.complete()
 }

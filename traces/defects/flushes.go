@@ -217,7 +217,7 @@ var Flushes = []Flush{
 
 	{Site: "impl/node/dir.go: fs.WriteFile(n.fsys, path.Join(n.cfg.Dir, incarnationFile), smallfile.Number(int64(n.incarnation)))",
 		What: "the incarnation number", NoSeeds: true, Machine: "TestNodePowerLoss"},
-	{Site: "impl/node/internal/loop/flush.go: n.cfg.Driver.Flush()", What: "the log, outside the loop", NoSeeds: true, Machine: "TestNodePowerLoss"},
+	{Site: "impl/node/internal/loop/flush.go: l.cfg.Driver.Flush()", What: "the log, outside the loop", NoSeeds: true, Machine: "TestNodePowerLoss"},
 
 	{Site: "impl/metaprops/metaprops.go: fs.WriteFile(fsys, path.Join(dir, FileName), content)", What: "meta.properties", Tests: "TestSweep|TestEveryCrash", NoSeeds: true},
 
@@ -245,9 +245,9 @@ var Flushes = []Flush{
 	{Site: "impl/recovery/directory.go: d.flush()", Reason: "calls the flush of a directory above"},
 	{Site: "impl/recovery/original.go: d.flush()", Reason: "the first removal flushes the same directory, and what it removes is kept elsewhere"},
 	{Site: "impl/recovery/write.go: logs.flush()", Reason: "a segment whose name is not flushed was not acknowledged"},
-	{Site: "impl/replicated/backup.go: fsys.SyncDir(dir)", Reason: "if the marker of a restore reappears, the next start removes it again"},
-	{Site: "impl/replicated/backup.go: (source{dir: c.Restore}).save(cfg.FS, c.Dir)", Reason: "a marker is not replica state; TestEveryInterruptionOfRestore needs it"},
-	{Site: "impl/replicated/backup.go: from.save(cfg.FS, c.Dir)", Reason: "the same marker"},
+	{Site: "impl/replicated/restore.go: fsys.SyncDir(dir)", Reason: "if the marker of a restore reappears, the next start removes it again"},
+	{Site: "impl/replicated/restore.go: (source{dir: c.Restore}).save(cfg.FS, c.Dir)", Reason: "a marker is not replica state; TestEveryInterruptionOfRestore needs it"},
+	{Site: "impl/replicated/restore.go: from.save(cfg.FS, c.Dir)", Reason: "the same marker"},
 	{Site: "impl/recovery/write.go: s.Sync()", Reason: "what a killed process has not flushed was not acknowledged, and can only raise the floor"},
 	{Site: "impl/log/flushed.go: l.writeStart(logStart{offset: start, epoch: epoch, digest: StartDigest(start, epoch)})",
 		Reason: "is the write itself; TestEveryCrashOfARepair of impl/recovery interrupts it"},

@@ -48,7 +48,7 @@ var negatedRows = []Defect{
 	}},
 	{Name: "writes-early", Wrong: "other writes wait", Edits: editsOf("active-early")},
 	{Name: "zero-deleted-early", Wrong: "the zero checkpoint may be deleted", Edits: []Edit{
-		{"impl/driver/snapshots.go", "\t\tif d.log.StartOffset() > 0 {\n", "\t\tif d.log.EndOffset() > 0 {\n"},
+		{"impl/driver/snapshots.go", "\tif d.log.StartOffset() > 0 {\n", "\tif d.log.EndOffset() > 0 {\n"},
 	}},
 	{Name: "zero-replaced-early", Wrong: "the zero checkpoint may be deleted", Edits: editsOf("snapshot-without-version")},
 	{Name: "legacy-deleted-early", Wrong: "an unneeded `bootstrap.checkpoint`", Edits: []Edit{
