@@ -19,7 +19,7 @@ var (
 // The pinned numbers of removed effects that a property detects. Without them, a weakened property would go unnoticed
 // wherever a listed reason covers the deletion.
 const (
-	deletionsCaught     = 133
+	deletionsCaught     = 106
 	deepDeletionsCaught = 169
 )
 

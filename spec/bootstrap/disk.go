@@ -4,7 +4,7 @@ package bootstrap
 // write and flush a temporary file, rename it, and flush the directory.
 
 // BeginFormat starts a run of format on a directory without meta.properties. Each run generates its own directory
-// id. See StorageTool and Formatter in Kafka.
+// id. runs is a model's limit on their number. See StorageTool and Formatter in Kafka.
 func (x *Ctx) BeginFormat(c *Controller, runs uint8) bool {
 	if c.FormatRun == runs ||
 		!x.Require(BeginFormat, IsDown, c.Up == No) ||
@@ -119,7 +119,7 @@ func lose(c *Controller, loss powerLoss) bool {
 	return true
 }
 
-// Crash models a power loss, which stops the process and the machine.
+// Crash models a power loss, which stops the process and the machine. way selects what its unflushed files lose.
 func (x *Ctx) Crash(c *Controller, way int) bool {
 	if !x.Require(Crash, IsRunning, c.Up == Yes || c.FormatStep != 0) || !lose(c, lossNumbered(way)) {
 		return false
@@ -146,7 +146,8 @@ func (x *Ctx) Fail(c *Controller) {
 
 // Start reads the files and passes the latest snapshot to the state machine: the zero checkpoint through
 // handleLoadBootstrap, and any other snapshot through handleLoadSnapshot. The Raft layer handles any voter set in
-// the zero checkpoint. See QuorumController and KafkaRaftClient in Kafka.
+// the zero checkpoint. old is set for software before KIP-1170, which takes the zero checkpoint's records for committed.
+// See QuorumController and KafkaRaftClient in Kafka.
 func (x *Ctx) Start(c *Controller, old Flag) bool {
 	if !x.Require(Start, IsDown, c.Up == No) ||
 		!x.Require(Start, NotFormatting, c.FormatStep == 0) ||
@@ -174,7 +175,7 @@ func (x *Ctx) Start(c *Controller, old Flag) bool {
 		}
 		zero = NoZero
 	}
-	if c.Source == NoContent {
+	if x.Rules.ForgetsSource || c.Source == NoContent {
 		c.Source = x.Rules.SourceOf(c.Legacy, zero)
 	}
 	return true
@@ -214,9 +215,10 @@ func (x *Ctx) Reformat(c *Controller, everything bool) bool {
 		!x.Require(Reformat, IsFormatted, c.Meta != noRun) {
 		return false
 	}
-	if everything {
-		source := c.Source
-		*c = Controller{Source: source}
+	if everything && x.Rules.ForgetsSource {
+		*c = Controller{}
+	} else if everything && !x.Rules.ForgetsSource {
+		*c = Controller{Source: c.Source}
 	}
 	c.FormatRun++
 	c.Meta, c.ZeroRun = c.FormatRun, c.FormatRun

@@ -216,7 +216,7 @@ type Controller struct {
 	FormatStep uint8
 	// FormatRun is the latest run of format.
 	FormatRun Run
-	// Temp stores the [temporaryFiles] of that run.
+	// Temp says whether each of that run's two temporary files is written, and flushed.
 	Temp uint8
 
 	// Up is set while the process runs.
@@ -240,8 +240,10 @@ type Controller struct {
 	// Chunk is the number of batches that activation has written.
 	Chunk uint8
 
-	// HadZero and HadLegacy are ghosts, which are set if the file has ever existed.
-	HadZero, HadLegacy Flag
+	// HadZero is a ghost, which is set if the zero checkpoint has ever existed.
+	HadZero Flag
+	// HadLegacy is a ghost, which is set if bootstrap.checkpoint existed at first.
+	HadLegacy Flag
 }
 
 // Run numbers the runs of format from 1. Each draws its own directory id, so the files of two runs do not match.

@@ -37,3 +37,25 @@ func ReachedBy(a Action, arg int, old, now *Node) (reached contract.Props) {
 	}
 	return reached
 }
+
+// clusterGoals returns the goals that a step of a cluster reaches.
+func clusterGoals(a Action, was, c *Cluster) (reached contract.Props) {
+	if a == AppendNext {
+		n := c.Log.end()
+		reached |= TransactionAborted.If(c.Log[n-1].Kind() == Abort && ImageOf(&was.Log, 0, n-1, Image{}).ID != NoID)
+	}
+	reached |= IDDroppedByDowngrade.If(a == AdvanceHighWatermark && was.committed().ID != NoID && c.committed().ID == NoID)
+	reached |= DrawnIDLost.If(a == AdvanceHighWatermark && c.committed().ID > Drawn1)
+	return reached
+}
+
+// adoptionGoals returns the goals that say where a node has found its id in the log of a cluster.
+func adoptionGoals(n *Node, source *Cluster, scanned bool) contract.Props {
+	start := n.LogStart
+	if scanned {
+		start = source.Start
+	}
+	return LearnedFromSnapshot.If(scanned && source.SnapID != NoID) |
+		LearnedByFetch.If(start == 0 && source.New == Yes) |
+		LearnedAfterUpgrade.If(start == 0 && source.New == No)
+}

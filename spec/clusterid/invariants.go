@@ -119,13 +119,7 @@ func onlyNotesRefusal(old, now Node) bool {
 // checkStep returns the properties that the action a of process p violates and reaches, in a step from s to t.
 func (m *machine) checkStep(a Action, arg, p int, s, t *State) (bad, reached contract.Props) {
 	if p >= m.model.Nodes {
-		c, was := &t.K[p-m.model.Nodes], &s.K[p-m.model.Nodes]
-		if a == AppendNext {
-			n := c.Log.end()
-			reached |= TransactionAborted.If(c.Log[n-1].Kind() == Abort && ImageOf(&was.Log, 0, n-1, Image{}).ID != NoID)
-		}
-		reached |= IDDroppedByDowngrade.If(a == AdvanceHighWatermark && was.committed().ID != NoID && c.committed().ID == NoID)
-		reached |= DrawnIDLost.If(a == AdvanceHighWatermark && c.committed().ID > Drawn1)
+		reached = clusterGoals(a, &s.K[p-m.model.Nodes], &t.K[p-m.model.Nodes])
 		return bad, reached
 	}
 	old, now := &s.N[p], &t.N[p]
@@ -160,19 +154,9 @@ func (m *machine) checkStep(a Action, arg, p int, s, t *State) (bad, reached con
 		reached |= LogTruncated.If(now.Leader == old.Leader && now.Log.end() < old.Log.end())
 		reached |= LogDiscarded.If(now.Leader != old.Leader && now.Log.end() < old.Log.end())
 	case Adopt:
-		k, start := s.leads(p), old.LogStart
-		if arg > 0 { // a scan
-			k, start = arg-1, s.K[arg-1].Start
-			reached |= LearnedFromSnapshot.If(s.K[k].SnapID != NoID)
-		} else if k < 0 {
-			k = int(old.Leader) - 1
-		} else {
-			reached |= LeaderDrewID.If(now.Target >= Drawn1)
-		}
-		c := &s.K[k]
-		bad |= CommittedOnly.If(!c.everCommitted(now.Target))
-		reached |= LearnedByFetch.If(start == 0 && c.New == Yes)
-		reached |= LearnedAfterUpgrade.If(start == 0 && c.New == No)
+		source := &s.K[s.sourceOfID(p, arg)]
+		bad |= CommittedOnly.If(!source.everCommitted(now.Target))
+		reached |= adoptionGoals(old, source, arg > 0) | LeaderDrewID.If(arg == 0 && s.leads(p) >= 0 && now.Target >= Drawn1)
 	case Register:
 		reached |= JoinedOther.If(old.Leader == 2 && old.Endpoints == atB && s.Moves > 0)
 		if own := s.own(int(old.Leader) - 1); old.Mem != own {
@@ -185,4 +169,15 @@ func (m *machine) checkStep(a Action, arg, p int, s, t *State) (bad, reached con
 		reached |= PeerErrorSurvived.If(now.Stage == Known)
 	}
 	return bad, reached
+}
+
+// sourceOfID returns the cluster from which node p adopts an id: the one that it scans, leads or fetches from.
+func (s *State) sourceOfID(p, scanned int) int {
+	if scanned > 0 {
+		return scanned - 1
+	}
+	if k := s.leads(p); k >= 0 {
+		return k
+	}
+	return int(s.N[p].Leader) - 1
 }

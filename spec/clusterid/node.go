@@ -377,12 +377,13 @@ func (x *Ctx) LoseDisks(n *Node) bool {
 	if !x.Require(LoseDisks, IsDown, !n.running()) {
 		return false
 	}
-	lost := x.LoseDirectory(n, metadataDir)
-	if x.LoseDirectory(n, dataDir) || lost {
-		n.Lost = Yes
-		return true
+	lostMetadata := x.LoseDirectory(n, metadataDir)
+	lostData := x.LoseDirectory(n, dataDir)
+	if !lostMetadata && !lostData {
+		return false
 	}
-	return false
+	n.Lost = Yes
+	return true
 }
 
 // Format models an operator who formats the existing directories again with an id.

@@ -272,9 +272,9 @@ type Node struct {
 	SnapID ID
 	// Meta has each directory's meta.properties as a process reads it, and Disk as it survives any power loss.
 	Meta, Disk [MaxDirs]Meta
-	// Zero is set if the node has a zero checkpoint.
+	// Zero is set if format has given the node a zero checkpoint, as a voter of a dynamic quorum.
 	Zero Flag
-	// ZeroID is the cluster id in that checkpoint.
+	// ZeroID is the cluster id that format has put into that checkpoint.
 	ZeroID ID
 	// Draws is the number of directory ids that the node has drawn.
 	Draws uint8

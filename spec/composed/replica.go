@@ -31,23 +31,27 @@ func (s *System) addVoter(p *Process, voter kraft.ID) bool {
 // the records that it has replayed, after the bootstrap and outside a transaction, because a snapshot cannot be aborted.
 // See KIP-630 and KIP-868.
 func (s *System) takeSnapshot(p *Process, end uint8) bool {
-	replayed := end
-	if s.model.Bootstraps {
-		c := p.controller()
-		image := c.ImageAt(c.Loaded)
-		if !s.require(actionTakeSnapshot, controllerRuns, p.controls()) ||
-			!s.require(actionTakeSnapshot, endsAtLoaded, end == s.rules.SnapshotEnd(p)) ||
-			!s.require(actionTakeSnapshot, stateIsStable, s.rules.Bootstrap.MaySnapshot(image)) {
-			return false
-		}
-		replayed = c.Loaded
+	if !s.model.Bootstraps {
+		p.hold(s.snapshotOf(p, end, end))
+		return true
 	}
-	contents := p.contents(replayed)
-	contents.End = end
-	records := ids(&p.Log)
-	contents.ID = s.rules.ClusterID.SnapshotID(clusterid.ImageOf(&records, 0, replayed, clusterid.Image{}))
-	p.hold(contents)
+	c := p.controller()
+	image := c.ImageAt(c.Loaded)
+	if !s.require(actionTakeSnapshot, controllerRuns, p.controls()) ||
+		!s.require(actionTakeSnapshot, endsAtLoaded, end == s.rules.SnapshotEnd(p)) ||
+		!s.require(actionTakeSnapshot, stateIsStable, s.rules.Bootstrap.MaySnapshot(image)) {
+		return false
+	}
+	p.hold(s.snapshotOf(p, end, c.Loaded))
 	return true
+}
+
+// snapshotOf returns a snapshot that is named after the offset end, and has the effect of the records below replayed.
+func (s *System) snapshotOf(p *Process, end, replayed uint8) Contents {
+	contents, records := p.contents(replayed), ids(&p.Log)
+	contents.End = end
+	contents.ID = s.rules.ClusterID.SnapshotID(clusterid.ImageOf(&records, 0, replayed, clusterid.Image{}))
+	return contents
 }
 
 // installSnapshot makes a follower's state machine load the snapshot that has replaced its log, because the records that
@@ -125,7 +129,9 @@ func (s *System) complete(p *Process, m *Msg) {
 	if !m.Response && s.model.ClusterID {
 		n := p.node()
 		m.ID = s.rules.ClusterID.RequestID(&n)
-		m.Anonymous = m.ID == clusterid.NoID && s.rules.ReplicatesAnonymously
+		if s.rules.ReplicatesAnonymously {
+			m.Anonymous = m.ID == clusterid.NoID
+		}
 	}
 	if m.Kind == kraft.FetchSnapshot && m.Response && m.Records.End() > 0 {
 		for _, c := range p.Held {

@@ -33,10 +33,11 @@ type notes struct {
 	guarantees []guarantee
 }
 
-// knownBug is a mutation. It belongs to the action that it names, or else to those that use a rule which it overrides.
+// knownBug is a mutation. It belongs to the action that it names, or else to the first one that uses the first rule
+// which it overrides.
 type knownBug struct {
 	id, title, action string
-	rules             []types.Object
+	rule              types.Object
 }
 
 type guarantee struct {
@@ -89,8 +90,8 @@ func (s *subject) mutations() (bugs []knownBug) {
 		bug.id, _ = strconv.Unquote(s.code(call.Args[0]))
 		bug.title, _ = strconv.Unquote(s.code(call.Args[1]))
 		ast.Inspect(call, func(n ast.Node) bool {
-			if override, ok := n.(*ast.AssignStmt); ok && s.isRule(override.Lhs[0]) {
-				bug.rules = append(bug.rules, s.objectOf(override.Lhs[0]))
+			if override, ok := n.(*ast.AssignStmt); ok && bug.rule == nil && s.isRule(override.Lhs[0]) {
+				bug.rule = s.objectOf(override.Lhs[0])
 			}
 			return true
 		})
@@ -290,18 +291,29 @@ func (p *page) guardTable(action string, rows []guards.Row) string {
 	return strings.Join(lines, "\n")
 }
 
-// bugsOf describes the known bugs of an action.
+// bugsOf describes the known bugs of an action, and takes them off the list. Those of an omitted action stay off the page.
 func (p *page) bugsOf(fn *ast.FuncDecl) (lines []string) {
-	used := map[types.Object]bool{}
-	p.reach(fn, func(n ast.Node) {
-		if e, ok := n.(ast.Expr); ok && p.isRule(e) {
-			used[p.objectOf(e)] = true
-		}
-	})
-	for _, bug := range p.bugs[p.current] {
-		if bug.action == fn.Name.Name || slices.ContainsFunc(bug.rules, func(rule types.Object) bool { return used[rule] }) {
+	own := p.rulesOf(fn)
+	omitted := p.rulesOf(slices.DeleteFunc(slices.Clone(p.omitted), func(fn *ast.FuncDecl) bool { return !p.isAction(fn) })...)
+	p.bugs[p.current] = slices.DeleteFunc(p.bugs[p.current], func(bug knownBug) bool {
+		isOwn := bug.action == fn.Name.Name || own[bug.rule] && !omitted[bug.rule]
+		if isOwn {
 			lines = append(lines, fmt.Sprintf("`%s`: %s", bug.id, bug.title))
 		}
-	}
+		return isOwn
+	})
 	return lines
+}
+
+// rulesOf returns the rules that some actions use.
+func (p *page) rulesOf(actions ...*ast.FuncDecl) map[types.Object]bool {
+	used := map[types.Object]bool{}
+	for _, fn := range actions {
+		p.reach(fn, func(n ast.Node) {
+			if e, ok := n.(ast.Expr); ok && p.isRule(e) {
+				used[p.objectOf(e)] = true
+			}
+		})
+	}
+	return used
 }

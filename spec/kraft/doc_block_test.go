@@ -121,7 +121,8 @@ func (b block) declaration(s *ast.DeclStmt) []string {
 		names, _, _ := strings.Cut(b.code(spec), "=")
 		return []string{group.Tok.String() + " " + names + "= " + b.list(spec.Values)}
 	}
-	return []string{strings.Join(strings.Fields(b.code(s)), " ")}
+	oneLine := strings.NewReplacer("{\n", "{ ", "\n\t}", " }", "\n", "; ").Replace(b.code(s))
+	return []string{strings.Join(strings.Fields(oneLine), " ")}
 }
 
 // simple prints a statement in the head of another.
@@ -240,7 +241,7 @@ func (b block) returnStatement(s *ast.ReturnStmt) []string {
 // requirements prints a condition, or its negation, as one line for each conjunct.
 func (b block) requirements(condition ast.Expr, negated bool) (lines []string) {
 	for _, t := range b.conjuncts(condition, negated) {
-		if t.text != "true" {
+		if t.text != "true" || len(t.guards) > 0 {
 			lines = append(lines, named("when "+t.text, t.guards))
 		}
 	}
@@ -423,9 +424,13 @@ func commentLines(text string) (lines []string) {
 
 // folded breaks a line of code that is too long, after the last operator or comma that is least deeply nested.
 func folded(line string) []string {
+	return continued(line, line[:len(line)-len(strings.TrimLeft(line, " "))]+indent)
+}
+
+// continued is folded, with the margin of the lines after the first.
+func continued(line, margin string) []string {
 	code, _, _ := strings.Cut(line, remarkMark)
-	margin := code[:len(code)-len(strings.TrimLeft(code, " "))]
-	if len(code) <= pageWidth || strings.HasPrefix(code, margin+"//") {
+	if len(code) <= pageWidth || strings.HasPrefix(strings.TrimSpace(code), "//") {
 		return []string{line}
 	}
 	at, least, depth := 0, len(code), 0
@@ -439,5 +444,5 @@ func folded(line string) []string {
 	if at == 0 {
 		return []string{line}
 	}
-	return append([]string{line[:at-1]}, folded(margin+indent+line[at:])...)
+	return append([]string{line[:at-1]}, continued(margin+line[at:], margin)...)
 }

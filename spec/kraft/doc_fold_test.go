@@ -31,7 +31,8 @@ const (
 const ghostMark = "\x00"
 
 type folding struct {
-	hidden map[types.Object]hiding
+	// hidden has fields, and absent has constants that no variable is given.
+	hidden, absent map[types.Object]hiding
 	// withExtensions is set once the page has reached the extensions. printed has the definitions before them.
 	withExtensions bool
 	printed        []printed
@@ -42,7 +43,7 @@ type printed struct {
 	lines []string
 }
 
-// Extension, Zero, True and Ghost hide fields, which are named as Type.Field.
+// Extension, Zero, True and Ghost hide fields, which are named as Type.Field. The first two also take constants.
 func (p *page) Extension(fields string) string { return p.hide(fields, ofExtension) }
 func (p *page) Zero(fields string) string      { return p.hide(fields, staysZero) }
 func (p *page) True(fields string) string      { return p.hide(fields, staysTrue) }
@@ -50,7 +51,11 @@ func (p *page) Ghost(fields string) string     { return p.hide(fields, isGhost) 
 
 func (p *page) hide(fields string, why hiding) string {
 	for name := range strings.FieldsSeq(fields) {
-		p.hidden[p.current.field(name)] = why
+		if constant, ok := p.current.types.Scope().Lookup(name).(*types.Const); ok {
+			p.absent[constant] = why
+		} else {
+			p.hidden[p.current.field(name)] = why
+		}
 	}
 	return ""
 }
@@ -104,7 +109,7 @@ func (f formula) skipsWrite(field ast.Expr, operator token.Token, value ast.Expr
 	return true
 }
 
-// compared returns the result of a comparison of two zero values, or of an action with one that only an extension has.
+// compared returns the result of a comparison of two zero values, or with a constant that no variable ever has.
 func (f formula) compared(x term, op token.Token, y term, right ast.Expr) (result term, ok bool) {
 	if opposite[op] == 0 || op == token.LAND || op == token.LOR {
 		return term{}, false
@@ -112,11 +117,9 @@ func (f formula) compared(x term, op token.Token, y term, right ast.Expr) (resul
 	if zeroValue.MatchString(x.text) && (zeroValue.MatchString(y.text) || f.isZero(right)) {
 		return truth(op == token.EQL || op == token.LEQ || op == token.GEQ), true
 	}
-	name, isAction := strings.CutPrefix(y.text, "Action")
-	if _, isListed := ActionNamed(name); isAction && isListed && !f.withExtensions && (op == token.EQL || op == token.NEQ) {
-		return truth(op == token.NEQ), f.isExtension(f.subjects["kraft"].lookUp(name))
-	}
-	return term{}, false
+	why := f.absent[f.objectOf(right)]
+	isAbsent := why == staysZero || why == ofExtension && !f.withExtensions
+	return truth(op == token.NEQ), isAbsent && (op == token.EQL || op == token.NEQ)
 }
 
 func (p *program) isZero(e ast.Expr) bool {

@@ -59,7 +59,7 @@ func readProgram(t *testing.T, names ...string) *program {
 		declared: map[types.Object]*ast.FuncDecl{},
 		rules:    map[types.Object]ast.Expr{},
 		shown:    map[ast.Node]bool{}, deferred: map[ast.Node]bool{}, described: map[ast.Node]bool{}, changes: map[ast.Node]bool{},
-		folding: folding{hidden: map[types.Object]hiding{}},
+		folding: folding{hidden: map[types.Object]hiding{}, absent: map[types.Object]hiding{}},
 	}
 	for _, name := range names {
 		s := &subject{program: p, name: name, own: readSource(t, filepath.Join("..", name))}
@@ -170,7 +170,8 @@ func (p *program) target(call *ast.CallExpr) (*ast.FuncType, *ast.BlockStmt) {
 	return nil, nil
 }
 
-// reach visits the nodes of a function, and those of the rules and helpers that it uses. It does not enter other actions.
+// reach visits the nodes of a function, and those of the rules and helpers that it uses. It enters no other action, and no
+// branch that only a mutation takes.
 func (p *program) reach(fn *ast.FuncDecl, visit func(ast.Node)) {
 	seen := map[ast.Node]bool{}
 	var enter func(body ast.Node)
@@ -181,6 +182,10 @@ func (p *program) reach(fn *ast.FuncDecl, visit func(ast.Node)) {
 		seen[body] = true
 		ast.Inspect(body, func(n ast.Node) bool {
 			visit(n)
+			if branch, ok := n.(*ast.IfStmt); ok && branch.Else == nil && p.isOff(branch.Cond) {
+				enter(branch.Cond)
+				return false
+			}
 			if name, ok := n.(*ast.Ident); ok {
 				object := p.info.Uses[name]
 				if rule := p.rules[object]; rule != nil && !p.isContext(rule) {
@@ -193,6 +198,12 @@ func (p *program) reach(fn *ast.FuncDecl, visit func(ast.Node)) {
 		})
 	}
 	enter(fn.Body)
+}
+
+// isOff reports whether a condition only calls a rule that is false.
+func (p *program) isOff(condition ast.Expr) bool {
+	call, ok := condition.(*ast.CallExpr)
+	return ok && p.isRule(call.Fun) && formula{subject: p.subjectOf(call)}.peek(call) == "false"
 }
 
 func (p *program) hasGuards(body *ast.BlockStmt) (has bool) {
