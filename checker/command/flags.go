@@ -84,7 +84,7 @@ func (p *Program) flags() (*runFlags, *modelFlags) {
 func (f *runFlags) build(c *gate.Case) (checker.Runnable, error) {
 	r, err := f.program.build(c, f.variant())
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", c.Name, err)
+		return nil, c.Named(err)
 	}
 	return r, nil
 }

@@ -232,3 +232,13 @@ func (c *Case) checkPins(r *checker.Result, note string) (Verdict, string) {
 
 // Count formats a number with thousands separators.
 func Count(n uint64) string { return report.StatesText(n) }
+
+// Named returns an error that names the model, unless err does so already.
+func (c *Case) Named(err error) error {
+	for _, prefix := range []string{"model " + c.Name + ":", "model " + c.Name + " ", c.Name + ":"} {
+		if strings.HasPrefix(err.Error(), prefix) {
+			return err
+		}
+	}
+	return fmt.Errorf("%s: %w", c.Name, err)
+}

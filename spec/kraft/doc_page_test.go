@@ -34,7 +34,13 @@ func checkPage(t *testing.T) {
 	assert.Equal(t, want, readText(t, pageFile), updateAdvice)
 }
 
+// editedFiles replaces the text of some files, by their paths.
+var editedFiles map[string]string
+
 func readText(t *testing.T, name string) string {
+	if text, ok := editedFiles[name]; ok {
+		return text
+	}
 	text, err := os.ReadFile(name)
 	require.NoError(t, err)
 	return strings.ReplaceAll(string(text), "\r\n", "\n")
@@ -55,7 +61,12 @@ type page struct {
 }
 
 // generatePage returns the page, or an error if it would be incomplete or would misstate some code.
-func generatePage(t *testing.T) (string, error) {
+func generatePage(t *testing.T) (_ string, err error) {
+	defer func() {
+		if refusal := recover(); refusal != nil {
+			err = fmt.Errorf("%v", refusal)
+		}
+	}()
 	p := &page{program: readProgram(t, "kraft", "bootstrap", "clusterid", "composed"), actions: map[string][]string{}}
 	p.readNotes(t)
 	var b strings.Builder

@@ -1,0 +1,130 @@
+package kraft
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/internal/shared/testlevel"
+)
+
+// pageEdit is an edit of the specification. The page must then have the text shows, or the generator must refuse with
+// the text refusal. If neither is set, the page must only change.
+type pageEdit struct{ name, file, old, now, shows, refusal string }
+
+const (
+	forgetFetching = "func(r *Replica) { r.Fetching = Fetching{} }"
+	onlyLearns     = "\tc.learn(r, m)\n"
+)
+
+var pageEdits = []pageEdit{
+	{
+		name: "a rule returns early", file: "kraft/rules.go", old: forgetFetching,
+		now:   "func(r *Replica) {\nif r.Fetching.Size == 0 {\nreturn\n}\nr.Fetching = Fetching{}\n}",
+		shows: "if e.Epoch != r.Election.Epoch { ForgetFetching(r) }",
+	},
+	{
+		name: "a rule has a variable of its caller's name", file: "kraft/rules.go", old: forgetFetching,
+		now:   "func(r *Replica) { e := Fetching{}; r.Fetching = e }",
+		shows: "func ForgetFetching(r *Replica) {",
+	},
+	{
+		name: "a rule is replaced after the literal", file: "kraft/rules.go", old: "func CleanRules() *Rules {\n",
+		now:     "func CleanRules() *Rules {\ndefer func() {}()\n",
+		refusal: "set each rule in the literal",
+	},
+	{
+		name: "a goal depends on a call with an effect", file: "kraft/election.go", old: onlyLearns,
+		now: "if c.learn(r, m) {\nc.sometimes(DivergenceFound)\n}\n", shows: "if learn(r, m) { }",
+	},
+	{
+		name: "the head of an empty branch has an effect", file: "kraft/election.go", old: onlyLearns,
+		now: "if ok := c.learn(r, m); ok {\nc.sometimes(DivergenceFound)\n}\n", shows: "if ok := learn(r, m); ok { }",
+	},
+	{
+		name: "an empty loop has an effect", file: "kraft/election.go", old: onlyLearns,
+		now: "for c.learn(r, m) {\n}\n", shows: "for learn(r, m) { }",
+	},
+	{
+		name: "an effect precedes a rule that is false", file: "kraft/election.go", old: onlyLearns,
+		now: "if c.learn(r, m) && c.Rules.TakesLate(r, m) {\nr.Role = Down\n}\n", shows: "if learn(r, m) && false {",
+	},
+	{
+		name: "the argument of a goal has an effect", file: "kraft/election.go", old: onlyLearns,
+		now: "c.sometimes(DivergenceFound.If(c.learn(r, m)))\n", refusal: "has an effect",
+	},
+	{
+		name: "an unused argument of a rule has an effect", file: "kraft/fetch.go", old: "c.Rules.CountsAsProgress(r, m, valid)",
+		now: "c.Rules.CountsAsProgress(r, m, c.learn(r, m))", shows: "CountsAsProgress(r, m, learn(r, m))",
+	},
+	{
+		name: "a response goes to another outbox", file: "kraft/election.go", old: "\tout.send(answer)\n",
+		now: "var lost Outbox\nlost.send(answer)\n", refusal: "use only the Outbox",
+	},
+	{
+		name: "a copy takes the place of the replica", file: "kraft/election.go", old: onlyLearns,
+		now: "other := *r\nc.learn(&other, m)\n", shows: "other := *r",
+	},
+	{
+		name: "a receiver is passed by value", file: "bootstrap/state.go", old: "func (m *Image) apply",
+		now: "func (m Image) apply", shows: "func (m Image) apply(r Record) {",
+	},
+	{
+		name: "an action sets a variable of an extension", file: "kraft/election.go", old: onlyLearns,
+		now: "r.Losses++\n", refusal: "r.Losses never changes",
+	},
+	{
+		name: "an extension acts on its own", file: "kraft/ext_floor.go", old: "\tif r.HasFloor() && c.Rules.ReachesFloor(r) {",
+		now: "r.HasFetched = false\nif r.HasFloor() && c.Rules.ReachesFloor(r) {", refusal: "acts without it",
+	},
+	{
+		name: "an action reads a ghost", file: "kraft/snapshot.go", old: "\tr.LogStart = f.Snapshot.End\n",
+		now: "r.LogStart = f.Snapshot.End\nr.HasFetched = f.Mixed\n", refusal: "reads a ghost",
+	},
+	{
+		name: "an invariant is no longer evaluated", file: "kraft/prop_check.go",
+		old: "bad.First |= LogMatching.If(!logMatching(a, b))", refusal: "no formula that evaluates kraft.LogMatching",
+	},
+	{
+		name: "a violation replaces the earlier ones", file: "kraft/prop_check.go", old: "bad.First |= LeaderCompleteness",
+		now: "bad.First = LeaderCompleteness", refusal: "only add to the violated properties",
+	},
+	{
+		name: "a name runs another action", file: "kraft/actions.go", old: "(*Ctx).Resign,",
+		now: "(*Ctx).SkipEpochs,", refusal: "the message of Resign must agree",
+	},
+	{
+		name: "a replay goes beyond the high watermark", file: "composed/controller.go", old: "Replay(&c, p.known())",
+		now: "Replay(&c, uint8(p.Log.End()))", shows: "when bootstrap.Replay(c, uint8(p.Log.End()))",
+	},
+	{name: "an epoch ends elsewhere", file: "kraft/data_log.go", old: "if r.Epoch > e {", now: "if r.Epoch >= e {", shows: "if r.Epoch >= e {"},
+	{name: "an operator changes", file: "kraft/data_snapshots.go", old: "return held.End == o", now: "return held.End >= o"},
+	{name: "a step is no longer offered", file: "composed/steps.go", old: "s.try(p, StepDown, 0, s.stepDown, out)"},
+}
+
+// After an edit, the page still shows what the checker runs, or the generator refuses.
+func TestPageFollowsEdits(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge) // it quotes the source
+	before, err := generatePage(t)
+	require.NoError(t, err)
+	for _, edit := range pageEdits {
+		t.Run(edit.name, func(t *testing.T) {
+			file := "../" + edit.file
+			text := readText(t, file)
+			require.Contains(t, text, edit.old)
+			editedFiles = map[string]string{file: strings.Replace(text, edit.old, edit.now, 1)}
+			defer clear(editedFiles)
+
+			after, err := generatePage(t)
+			if edit.refusal != "" {
+				assert.ErrorContains(t, err, edit.refusal)
+				return
+			}
+			require.NoError(t, err)
+			assert.True(t, after != before, "the page has not changed")
+			assert.True(t, strings.Contains(after, edit.shows), "the page lacks: %s", edit.shows)
+		})
+	}
+}
