@@ -31,7 +31,7 @@ func TestErrorNamesItsModelOnce(t *testing.T) {
 	for range 2 {
 		m.Invariant("Same", func(*struct{ Done bool }) bool { return true })
 	}
-	verdict, out := run(t, &Program{Name: "p", Modules: []*module.Module{m.Module()}}, "check")
+	verdict, out := run(t, &Program{Name: "p", Modules: []*module.Module{m.Module()}}, "check -model twins")
 	assert.Equal(t, Usage, verdict)
 	assert.Equal(t, 1, strings.Count(out, "twins"), out)
 }

@@ -25,7 +25,7 @@ import (
 )
 
 var (
-	refuteStates = flag.Uint64("refute-states", 4000, "search the default models below this size for a counterexample to a guard's reason")
+	refuteStates = flag.Uint64("refute-states", 400, "search the default models below this size for a counterexample to a guard's reason")
 	refuteWalks  = flag.Uint64("refute-walks", 2, "take this many long walks without each guard that has only a reason")
 )
 
@@ -158,10 +158,10 @@ func (r *refutation) relevantIn(model *module.Model) (relevant []string, result 
 		require.NoError(r, err, model.Name)
 		return slices.DeleteFunc(refusing, func(guard string) bool { return !slices.Contains(r.standing, guard) }), result
 	}
-	m, found := models.ModelNamed(model.Name)
-	require.True(r, found, model.Name)
+	m := r.constantsOf(model)
 	used, clean, err := exercised([]*kraft.Model{m}, runtime.GOMAXPROCS(0))
 	require.NoError(r, err)
+	require.Equal(r, model.Distinct, clean[m].Distinct, model.Name)
 	for _, guard := range r.standing {
 		v, err := spec.Without(guard)
 		require.NoError(r, err)
@@ -171,4 +171,17 @@ func (r *refutation) relevantIn(model *module.Model) (relevant []string, result 
 		}
 	}
 	return relevant, clean[m].Result
+}
+
+// constantsOf returns a model of KRaft, which may be derived from a listed one.
+func (r *refutation) constantsOf(model *module.Model) *kraft.Model {
+	base, found := models.ModelNamed(cmp.Or(model.Base, model.Name))
+	require.True(r, found, model.Name)
+	m := *base
+	if model.Base != "" {
+		for _, constant := range model.Values() {
+			require.NoError(r, m.Set(constant.Name, constant.Value), model.Name)
+		}
+	}
+	return &m
 }

@@ -68,9 +68,10 @@ var controller = []Row{
 	spares("Crash.IsRunning", "a second power loss may undo only what the first could have undone"),
 	breaks("Reformat.IsDown", "SourceOrder", "bootstrap-reformat",
 		"a running leader writes the records that it read at its start, which its files no longer have"),
-	spares("Reformat.NotFormatting", "no step changes: no model has both this action and the single steps of format"),
-	spares("Reformat.IsFormatted",
-		"no step changes: the models with this action begin formatted. Otherwise it is a first format"),
+	spares("Reformat.NotFormatting",
+		"an operator formats again just before the first run has flushed its last rename. A crash may then leave the "+
+			"directory unformatted"),
+	spares("Reformat.IsFormatted", "an unformatted directory gets both files in one step, as from a whole run of format"),
 
 	// The abstract log.
 	spares("Elect.IsUp",
