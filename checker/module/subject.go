@@ -5,10 +5,7 @@ import (
 
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/contract"
-	"github.com/quorate/quorate/checker/internal/explore"
-	"github.com/quorate/quorate/checker/internal/store"
 	"github.com/quorate/quorate/checker/liveness"
-	"github.com/quorate/quorate/checker/report"
 )
 
 // Subject is a model that can be explored, independent of its state type.
@@ -58,7 +55,11 @@ func Interned[R, M, G comparable](s contract.System[R, M, G]) Subject {
 
 // Stepped returns a Subject for a specification that passes its steps to a function.
 func Stepped[S any](s Spec[S]) Subject {
-	subject := Plain[S](stepped[S]{s})
+	adapted := stepped[S]{Spec: s}
+	if narrator, ok := s.(Narrator[S]); ok {
+		adapted.Sentence = narrator.Narrate
+	}
+	subject := Plain[S](adapted)
 	if judge, ok := s.(Judge[S]); ok {
 		own, declares := s.(interface{ Liveness() *contract.Liveness })
 		subject.ownLiveness = declares
@@ -66,14 +67,17 @@ func Stepped[S any](s Spec[S]) Subject {
 			if l == nil && declares {
 				l = own.Liveness()
 			}
-			return liveness.Run(liveness.Spec[S](liveAdapter[S]{stepped[S]{s}, judge, l}), opt)
+			return liveness.Run(liveness.Spec[S](liveAdapter[S]{adapted, judge, l}), opt)
 		}
 	}
 	return subject
 }
 
 // stepped adapts a Spec to the checker.
-type stepped[S any] struct{ Spec[S] }
+type stepped[S any] struct {
+	Spec[S]
+	checker.Sentences[S]
+}
 
 func (l stepped[S]) Init(out *checker.Sink[S]) {
 	l.Spec.Init(func(s *S) {
@@ -118,15 +122,6 @@ func (l stepped[S]) CheckMore(s *S) (violated, reached contract.MoreProps) {
 func (l stepped[S]) ChecksMore() bool {
 	_, ok := l.Spec.(contract.MoreChecker[S])
 	return ok
-}
-
-// Narrate returns the sentence of a step, or "" if the specification is no [Narrator]. An initial state has none.
-func (l stepped[S]) Narrate(before, after explore.State, step *report.TraceStep, _ []explore.Traffic) string {
-	narrator, ok := l.Spec.(Narrator[S])
-	if !ok || step.Process < 0 {
-		return ""
-	}
-	return narrator.Narrate(store.As[S](before), store.As[S](after), step.Process, step.Instance)
 }
 
 // liveAdapter adapts a Spec with liveness predicates to the checker.

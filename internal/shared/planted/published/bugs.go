@@ -154,11 +154,11 @@ var Bugs = []Bug{
 		{"kraft/election.go", "\tif r.Version&PreVote != 0 {", "\tif r.Version&PreVote != 0 && !(BUG && r.Role == Candidate) {"},
 	}},
 	{"openraft-1808", "election", []edit{
-		before("kraft/snapshot.go", "\tr.Log, r.Disk = log, disk\n", "oldVoters, oldAt := r.Log.lastVoters()\n"),
+		before("kraft/snapshot.go", "\tr.Log = c.Rules.LogAfterInstall(r)\n", "oldVoters, oldAt := r.Log.lastVoters()\n"),
 		after("kraft/snapshot.go", "\tc.takeVoters(r, Installed)\n", "if _, at := r.Log.lastVoters(); BUG && oldAt > at {\nr.Voters = oldVoters\n}\n"),
 	}},
 	{"async-raft-133", "election", []edit{
-		before("kraft/snapshot.go", "\tr.Log, r.Disk = log, disk\n", "ownVoters, _ := r.Log.VotersBelow(s.End)\n"),
+		before("kraft/snapshot.go", "\tr.Log = c.Rules.LogAfterInstall(r)\n", "ownVoters, _ := r.Log.VotersBelow(f.Snapshot.End)\n"),
 		after("kraft/snapshot.go", "\tc.takeVoters(r, Installed)\n", "if BUG {\nr.Voters = ownVoters\n}\n"),
 	}},
 	// In these two, a snapshot keeps its voter set in a spare byte.
@@ -203,8 +203,8 @@ var Bugs = []Bug{
 
 	// The fourth list.
 	{"CCF-5325", "election", []edit{
-		before("kraft/fetch.go", "\t\tc.answerWithDivergence(r, m, endEpoch, end, out)\n",
-			"if BUG && c.VoterSet(r).Has(m.Src) {\nr.End[m.Src.Index()] = end\nc.AdvanceHighWatermark(r)\n}\n"),
+		before("kraft/fetch.go", "\tanswer.HighWatermark = c.Rules.Tells(r, m)\n",
+			"if BUG && answer.Diverging && c.VoterSet(r).Has(m.Src) {\nr.End[m.Src.Index()] = answer.DivergingEnd\nc.AdvanceHighWatermark(r)\n}\n"),
 	}},
 	{"d-engine-329", "election", []edit{
 		after("kraft/commit.go", "\tr.Log.Append(ownRun(r, max(a.Kind, Data), max(a.Records, 1)))\n",
@@ -235,7 +235,7 @@ var Bugs = []Bug{
 			"if _, at := r.Log.lastVoters(); BUG && r.Voters == SetOf(r.ID) && at >= r.ReadOffset {\nreturn false\n}\n"),
 	}},
 	{"camunda-4451", "election", []edit{
-		before("kraft/fetch.go", "\tcase a.Park:\n", "case BUG && below:\n"),
+		after("kraft/fetch.go", "\tif a.Park", " || BUG && answer.Snapshot.End > 0"),
 	}},
 	// In Ratis, the order to install a snapshot names the leader's log start.
 	{"RATIS-2500", "election", []edit{
@@ -249,7 +249,7 @@ var Bugs = []Bug{
 		{"kraft/fetch.go", "c.Rules.FlushEnded(r)\n\t\tc.AdvanceHighWatermark(r)", "c.Rules.FlushEnded(r)\nif !BUG {\nc.AdvanceHighWatermark(r)\n}"},
 	}},
 	{"raft-rs-472", "election", []edit{
-		before("kraft/snapshot.go", "\ts := f.Snapshot\n",
+		before("kraft/snapshot.go", "\tif f.Mixed {\n",
 			"if v, _ := f.Contents.lastVoters(); BUG && v != 0 && !v.Has(r.ID) {\nr.Fetching = Fetching{}\nreturn true\n}\n"),
 	}},
 	// Empty contents mark a snapshot that could not be loaded.
