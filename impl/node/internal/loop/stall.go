@@ -140,7 +140,8 @@ func (st *stepper) watchResponse(m *core.Message) {
 				m.Leader, st.replica.State().LogEnd, slowRemedy)
 		}
 		monitor.installed = false
-	default: // records = 0
+	default: // records
+		monitor.lost = 0
 		l.endStall(anyProgress)
 		if monitor.installed && m.HighWatermark <= st.replica.State().LogEnd+recordsOf(m) {
 			monitor.installed = false
