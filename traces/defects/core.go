@@ -27,6 +27,15 @@ func (d *Defect) pkg() string {
 	return dir
 }
 
+// allEdits returns the edits of a defect. One in the core also removes the assertions at the end of each step, for the reason
+// given at [Core].
+func (d *Defect) allEdits() []Edit {
+	if d.pkg() != "impl/core" {
+		return d.Edits
+	}
+	return append(slices.Clone(d.Edits), in("replica.go", "\tr.assertInvariants()\n", ""))
+}
+
 func in(file, old, new string) Edit { return Edit{"impl/core/" + file, old, new} }
 
 // Core lists the defects other than omitted flushes. An assertion that would stop the replica at once is removed

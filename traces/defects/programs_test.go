@@ -71,7 +71,7 @@ func behindSwitches(root string, list ...Defect) (overlay.Files, error) {
 	all := newSwitches(root)
 	for _, d := range list {
 		changed := overlay.Files{}
-		if err := apply(changed, root, d.Edits); err != nil {
+		if err := apply(changed, root, d.allEdits()); err != nil {
 			return nil, err
 		}
 		if err := all.add(d.Name, changed); err != nil {

@@ -103,7 +103,7 @@ func NewBuild(ctx context.Context, root string, flushes []FlushResult, list []De
 	}
 	for _, d := range list {
 		changed := overlay.Files{}
-		err := apply(changed, root, d.Edits)
+		err := apply(changed, root, d.allEdits())
 		if err == nil {
 			err = s.add(d.Name, changed)
 		}
