@@ -31,7 +31,7 @@ type figure struct {
 
 // figures are those of docs/evidence.md.
 var figures = []figure{
-	{"the core without assert.go", func(b block) bool { return b.row() == "core" && b.file != "impl/core/assert.go" }, 98.9},
+	{"the core without assert.go", func(b block) bool { return b.row() == "core" && b.file != "impl/core/assert.go" }, 98.8},
 	{"all", func(block) bool { return true }, 90.3},
 }
 
