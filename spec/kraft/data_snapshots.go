@@ -131,7 +131,7 @@ func (s *Snapshots) dropAbove(end Offset) {
 // clear deletes all snapshots.
 func (s *Snapshots) clear() { *s = Snapshots{large: s.large} }
 
-// losePower loses the unflushed contents of snapshots, although their names remain.
+// losePower changes nothing, unless a bug has named a snapshot before its contents were flushed. They are then lost.
 func (s *Snapshots) losePower() {
 	for i, held := range s.All() {
 		if held.Unflushed {

@@ -29,16 +29,20 @@ type notes struct {
 	// bugs lists the mutations of each package.
 	bugs map[*subject][]knownBug
 	// postponed holds the guards whose rows do not follow their actions.
-	postponed  []string
-	guarantees []guarantee
+	postponed []string
+	// postponedBugs lists the bugs of extensions that are in other actions.
+	postponedBugs []string
+	guarantees    []guarantee
 }
 
 // knownBug is a mutation. It belongs to the action that it names, or else to the first one that uses the first rule
 // which it overrides.
 type knownBug struct {
-	id, title, action string
-	rule              types.Object
+	id, title, action, model string
+	rule                     types.Object
 }
+
+func (b knownBug) String() string { return fmt.Sprintf("`%s`: %s", b.id, b.title) }
 
 type guarantee struct {
 	of   *subject
@@ -56,23 +60,33 @@ func (p *page) readNotes(t *testing.T) {
 	for _, s := range p.subjects {
 		p.bugs[s] = s.mutations()
 	}
-	p.bugs[p.subjects["kraft"]] = replicaMutations(readSource(t, "models"))
+	p.bugs[p.subjects["kraft"]] = p.replicaMutations(readSource(t, "models"))
 }
 
 // replicaMutations reads the mutations of package models, which imports this package.
-func replicaMutations(models *source) (bugs []knownBug) {
+func (p *page) replicaMutations(models *source) (bugs []knownBug) {
 	for _, file := range models.fileNames() {
 		ast.Inspect(models.files[file], func(n ast.Node) bool {
 			if literal, ok := n.(*ast.CompositeLit); ok && isKeyed(literal) {
 				fields := models.fields(literal)
 				if action, ok := strings.CutPrefix(fields["Action"], "kraft.Action"); ok && fields["ID"] != "" {
-					bugs = append(bugs, knownBug{id: fields["ID"], title: fields["Title"], action: action})
+					bugs = append(bugs, knownBug{id: p.textOf(fields["ID"]), title: p.textOf(fields["Title"]), action: action, model: fields["Model"]})
 				}
 			}
 			return true
 		})
 	}
 	return bugs
+}
+
+// textOf returns the text of a field such as kraft.EmptyVoterSet.Title, or any other text unchanged.
+func (p *page) textOf(value string) string {
+	names := strings.Split(value, ".")
+	if len(names) != 3 || names[0] != "kraft" {
+		return value
+	}
+	address := p.initialValue(p.subjects["kraft"].types.Scope().Lookup(names[1]).Pos()).(*ast.UnaryExpr)
+	return p.fields(address.X.(*ast.CompositeLit))[names[2]]
 }
 
 // mutations reads the calls of the function mutation, which begin with an id and a title.
@@ -140,17 +154,34 @@ func (p *page) Differs(action, text string) string {
 	return ""
 }
 
-// Postpone keeps the row of a guard from following its action. Guards prints it.
+// Postpone keeps the row of a guard from following its action. Postponed prints it.
 func (p *page) Postpone(guard string) string {
 	p.postponed = append(p.postponed, guard)
 	return ""
 }
 
-// Guards prints the rows of the postponed guards.
-func (p *page) Guards() string {
-	return p.guardTable("", slices.DeleteFunc(slices.Clone(guards.Table[p.module()]), func(r guards.Row) bool {
+// PostponeBugs keeps the bugs that some models catch from following their actions. The models are given by patterns.
+func (p *page) PostponeBugs(models string) string {
+	p.bugs[p.current] = slices.DeleteFunc(p.bugs[p.current], func(bug knownBug) bool {
+		matches := slices.ContainsFunc(strings.Fields(models), func(pattern string) bool {
+			matches, _ := filepath.Match(pattern, bug.model)
+			return matches
+		})
+		if matches && !p.isExtension(p.current.lookUp(bug.action)) {
+			p.postponedBugs = append(p.postponedBugs, fmt.Sprintf("%s (`%s`)", bug, bug.action))
+			return true
+		}
+		return false
+	})
+	return ""
+}
+
+// Postponed prints the postponed rows and bugs.
+func (p *page) Postponed() string {
+	rows := slices.DeleteFunc(slices.Clone(guards.Table[p.module()]), func(r guards.Row) bool {
 		return !slices.Contains(p.postponed, r.Guard)
-	}))
+	})
+	return p.guardTable("", rows) + "\n\n" + bulleted("Known bugs in these changes:", p.postponedBugs)
 }
 
 // GuardsOf prints the rows of the guards of a function that is no action.
@@ -298,7 +329,7 @@ func (p *page) bugsOf(fn *ast.FuncDecl) (lines []string) {
 	p.bugs[p.current] = slices.DeleteFunc(p.bugs[p.current], func(bug knownBug) bool {
 		isOwn := bug.action == fn.Name.Name || own[bug.rule] && !omitted[bug.rule]
 		if isOwn {
-			lines = append(lines, fmt.Sprintf("`%s`: %s", bug.id, bug.title))
+			lines = append(lines, bug.String())
 		}
 		return isOwn
 	})

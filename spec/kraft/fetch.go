@@ -164,7 +164,7 @@ func (c *Ctx) HandleFetchResponse(r *Replica, m *Msg, _ Args, _ *Outbox) bool {
 	}
 	toSnapshot := c.Require(NamesSnapshot, m.Snapshot.End > 0)
 	if toSnapshot && !c.Require(SnapshotWanted, c.Rules.Wants(r, m.Snapshot)) {
-		return true // not believed
+		return true
 	}
 	if r.Role == Follower {
 		r.HasFetched = true
