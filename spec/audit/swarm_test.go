@@ -33,6 +33,7 @@ var notInSwarm = map[string]string{
 	"composed any-in-flight": "all exchanges are single steps; the long walks delay messages",
 	"composed stand":         "the base names the candidates of two epochs; in the long walks, any voter stands",
 	"composed merge-flush":   "removes behaviours",
+	"composed downgrades":    "the long walks set it",
 	"election any-in-flight": "the swarm raises in-flight, and the long walks delay many more messages",
 	"users any-in-flight":    "delayed raises the limit instead",
 	"composed no-election":   "removes behaviours",
