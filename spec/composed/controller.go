@@ -116,9 +116,9 @@ func (s *System) upgradeFeatures(p *Process) bool {
 		!s.require(UpgradeFeatures, lacksID, p.contents(uint8(p.Log.End())).KnowsID != clusterid.SupportsIDs) {
 		return false
 	}
-	id := p.Node.Mem
-	if id == clusterid.NoID {
-		id = drawnIn(p.Election.Epoch)
+	id := drawnIn(p.Election.Epoch)
+	if p.Node.Mem != clusterid.NoID {
+		id = s.rules.ClusterID.UpgradeID(int(p.Node.Mem - clusterid.OfA)) // which is Mem
 	}
 	return s.submit(p, record{Kind: upgradeRecord, ID: id})
 }

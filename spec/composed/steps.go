@@ -35,6 +35,9 @@ func (s *System) Local(p *Process, b contract.Budget, out *stepList) {
 	if b == 0 && s.model.ClusterID && recordIn(p.Log.LastRun()).Kind != upgradeRecord {
 		s.try(p, UpgradeFeatures, 0, s.upgradeFeatures, out)
 	}
+	if b == 0 && s.model.ClusterID && p.Role == kraft.Leader {
+		s.try(p, UpgradeFeatures, 0, s.rewriteID, out)
+	}
 	if b == kraft.BudgetRecords && s.model.Downgrades { // a downgrade counts as a client's record
 		s.try(p, DowngradeFeatures, 0, s.downgradeFeatures, out)
 	}
@@ -53,6 +56,17 @@ func (s *System) Local(p *Process, b contract.Budget, out *stepList) {
 			s.extend(p, from, out)
 		}
 	}
+}
+
+// rewriteID makes an active controller replace the cluster id in its log. Only a mutation enables it.
+func (s *System) rewriteID(p *Process) bool {
+	epoch := uint8(p.Election.Epoch)
+	id := s.rules.ClusterID.Rewrites(&clusterid.Cluster{Epoch: epoch, Drawn: epoch}, p.Node.Mem)
+	if id == clusterid.NoID || !s.isActive(p) {
+		return false
+	}
+	now := p.contents(uint8(p.Log.End()))
+	return now.KnowsID == clusterid.SupportsIDs && id != now.ID && s.submit(p, record{Kind: upgradeRecord, ID: id})
 }
 
 // extend emits a step of the replica, together with the part that the process adds to its action.
