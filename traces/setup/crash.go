@@ -73,7 +73,11 @@ func (v *validator) unrecorded(s *state, next *event.Found) (list []*state) {
 		if next != nil && next.Snapshot > 0 { // the process may have ended before it recorded that snapshot
 			w.allowForInstall()
 		}
+		// The replica deletes the file when it opens its log, which precedes the start of the state machine.
+		isUp := w.Up
+		w.Up = bootstrap.Yes
 		ok := v.boot.DeleteZero(&w.Controller)
+		w.Up = isUp
 		s.take(w.Controller)
 		return ok
 	})

@@ -43,7 +43,7 @@ func TestSnapshotOfUnknownRecords(t *testing.T) {
 func TestZeroIsGoneOnlyBesideASnapshot(t *testing.T) {
 	const cluster = "4L6g3nShT-eMCtK--X86sw"
 	dirs := []event.Meta{{Form: "V1", Cluster: cluster, Directory: "wFQ-guhvRCSM2RRhNjbR6A"}}
-	validate := func(snapshot int64) *Rejection {
+	validate := func(snapshot int64, exitsEarly bool) *Rejection {
 		events := []event.Event{
 			{Concern: event.ClusterID, Action: "Start", ID: new(cluster), Found: &event.Found{Role: event.StaticVoter, Dirs: dirs, Zero: true}},
 			{Concern: event.ClusterID, Action: "FlushMeta"},
@@ -55,11 +55,18 @@ func TestZeroIsGoneOnlyBesideASnapshot(t *testing.T) {
 		}
 		restart := events[0]
 		restart.Process = 2
+		if exitsEarly { // a process in between opens its log, which deletes the file, and never starts its state machine
+			restart.Found = &event.Found{Role: event.StaticVoter, Dirs: dirs, Zero: true, Log: true, Snapshot: snapshot}
+			events = append(events, restart)
+			restart.Process = 3
+		}
 		restart.Found = &event.Found{Role: event.StaticVoter, Dirs: dirs, Log: true, Snapshot: snapshot}
 		result, err := Validate([]Input{Events("node-1", append(events, restart))}, Options{Hidden: 1})
 		require.NoError(t, err)
 		return result.Rejection
 	}
-	require.Nil(t, validate(20))
-	require.Contains(t, validate(0).Text(), "zero checkpoint")
+	for _, exitsEarly := range []bool{false, true} {
+		require.Nil(t, validate(20, exitsEarly))
+		require.Contains(t, validate(0, exitsEarly).Text(), "zero checkpoint")
+	}
 }
