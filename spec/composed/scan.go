@@ -40,6 +40,20 @@ func (s *System) sendScan(p *Process, peer int) bool {
 	return true
 }
 
+// beforeHandler gives a scan's request the epoch of its receiver. A real node learns that from a first, refused request.
+func (p *Process) beforeHandler(m *Msg) {
+	if m.Purpose == ForScan {
+		m.Epoch = p.Election.Epoch
+	}
+}
+
+// afterHandler keeps the state in which a handler leaves the replica, unless m is from replica -1, whose progress no leader records.
+func (p *Process) afterHandler(m *Msg, handled *kraft.Replica) {
+	if !m.Anonymous && !p.Other {
+		p.Replica = *handled
+	}
+}
+
 // read makes a scanning node handle a response. It keeps the effect of the records in memory and stores none of them,
 // since they may be another cluster's. After an error or a divergence it begins again.
 func (s *System) read(p *Process, m *Msg) bool {

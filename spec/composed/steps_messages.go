@@ -42,9 +42,7 @@ func (s *System) deliverResponse(p *Process, m *Msg, out *stepList) {
 
 // deliverRequest lets the replica answer a request, over the connection that it came on.
 func (s *System) deliverRequest(p *Process, m Msg, out *stepList) {
-	if m.Purpose == ForScan {
-		m.Epoch = p.Election.Epoch
-	}
+	p.beforeHandler(&m)
 	first, sender := len(out.List), m.Src
 	if !m.Anonymous {
 		m.Src = s.model.nodeID(sender)
@@ -77,9 +75,7 @@ func (s *System) handle(p *Process, m *Msg, out *stepList) {
 			continue
 		}
 		next := *p
-		if !m.Anonymous && !p.Other { // a leader keeps no progress of replica -1
-			next.Replica = from.Next
-		}
+		next.afterHandler(m, &from.Next)
 		if refused { // the counters advance before the step is refused
 			from.SendN, from.Keep = 0, false
 			from.Instance = contract.Instance{Action: contract.ActionID(Refuse)}

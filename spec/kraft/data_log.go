@@ -3,7 +3,7 @@ package kraft
 // Offset is a position in the log, from 0. Ends are exclusive.
 type Offset int64
 
-// Unknown is the high watermark of a replica that does not know one, and the end
+// Unknown is -1, and so below every offset. It is the high watermark of a replica that does not know one, and the end
 // offset of a replica that has not fetched.
 const Unknown Offset = -1
 
