@@ -57,7 +57,7 @@ func TestCommandsOfTheManual(t *testing.T) {
 	)
 	samples := strings.NewReplacer("-o DIR RUN", "-o out/shrunk "+run, "-o DIR FILE...", "-o out/imported "+kafkaLog,
 		"FILE…", kafkaLog, "lines FILE", "lines "+run+"/node-1.ndjson.zst", "FILE", run+"/history.ndjson.zst",
-		"DIR", run, "out/run", run, "out/million", run, " ID", " KAFKA-10533", "NAME", "commit",
+		"DIR", run, "out/run", run, "out/million", run, " IDGate", " IDGate", " ID", " KAFKA-10533", "NAME", "commit",
 		"host1 host2 host3.tar.gz", "traces/recorded/real-20", "check example", "check "+run)
 	metadata, err := os.ReadFile("traces/metadatalog/testdata/KAFKA-13173.log")
 	require.NoError(t, err)

@@ -11,6 +11,7 @@ import (
 )
 
 // The short listing names every model that was not generated, so that scripts can search it. -all names all.
+// Neither has a deprecated module.
 func TestModelsListing(t *testing.T) {
 	code, short, stderr := quorate("models")
 	require.Equal(t, exitHolds, code, stderr)
@@ -20,6 +21,11 @@ func TestModelsListing(t *testing.T) {
 	assert.NotContains(t, short, "voters-1-with-")
 	inShort, inLong := strings.Fields(short), strings.Fields(long)
 	for _, m := range program.Modules {
+		if m.Deprecated {
+			assert.NotContains(t, short+long, m.Models[0].Why)
+			assert.NotContains(t, short, m.Doc)
+			continue
+		}
 		assert.Contains(t, short, m.Name+": "+m.Doc)
 		generated := 0
 		for _, model := range slices.Concat(m.Models, m.Families) {

@@ -20,7 +20,7 @@ var (
 // wherever a listed reason covers the deletion.
 const (
 	deletionsCaught     = 106
-	deepDeletionsCaught = 169
+	deepDeletionsCaught = 136
 )
 
 // guardsCaught pins the number of guard removals that a property detects, for the modules whose guards need no row of

@@ -40,7 +40,7 @@ func (s *System) sendScan(p *Process, peer int) bool {
 	return true
 }
 
-// beforeHandler gives a scan's request the epoch of its receiver. A real node learns that from a first, refused request.
+// beforeHandler gives a scan's request the epoch of its receiver. How the node has learned that epoch is not modelled.
 func (p *Process) beforeHandler(m *Msg) {
 	if m.Purpose == ForScan {
 		m.Epoch = p.Election.Epoch
