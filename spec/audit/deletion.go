@@ -43,7 +43,8 @@ func Deletions(models []*kraft.Model, workers int, done func(Deletion)) ([]Delet
 }
 
 // deletionsOf is like Deletions, but tries only the selected ones, and reports the skipped ones as undetected without a search.
-func deletionsOf(selects func(Deletion) bool, skipped []string, models []*kraft.Model, workers int, done func(Deletion)) ([]Deletion, error) {
+func deletionsOf(selects func(Deletion) bool, skipped []string, models []*kraft.Model, workers int,
+	done func(Deletion)) ([]Deletion, error) {
 	used, clean, err := exercised(models, workers)
 	if err != nil {
 		return nil, err

@@ -56,7 +56,8 @@ func findStory(m *module.Module, row guards.Row) (*report.Violation, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the row of %s: %w", row.Guard, err)
 	}
-	result, err := run.Run(checker.Options{Workers: 1, SkipValidation: true, Properties: []string{row.Property}, MaxDistinct: maxStoryStates})
+	opt := checker.Options{Workers: 1, SkipValidation: true, Properties: []string{row.Property}, MaxDistinct: maxStoryStates}
+	result, err := run.Run(opt)
 	if err != nil {
 		return nil, fmt.Errorf("check %s: %w", storyFlags(row), err)
 	}
@@ -85,7 +86,7 @@ func stories(g *gate.Gate) error {
 			}
 		}
 		if len(missing) > 0 {
-			g.Outdated(fmt.Sprintf("in %s, give each of these guards a counterexample or a reason: %s", guardTable, strings.Join(missing, ", ")))
+			g.Outdated("in " + guardTable + ", give each of these guards a counterexample or a reason: " + strings.Join(missing, ", "))
 		}
 	}
 	return nil

@@ -22,7 +22,8 @@ func (m *machine) Narrate(s, t *State, p int, step contract.Instance) string {
 	case a == Fetch && now.Rejected == Yes && old.Rejected == No:
 		text = "fetches from cluster " + clusterName(arg) + ", which refuses its id"
 	case a == Fetch:
-		text = fmt.Sprintf("fetches from cluster %s with %s, and has %s", clusterName(arg), idText(old.Mem), now.Log.text(arg, now.LogStart))
+		log := now.Log.text(arg, now.LogStart)
+		text = fmt.Sprintf("fetches from cluster %s with %s, and has %s", clusterName(arg), idText(old.Mem), log)
 	case a == Adopt && arg > 0:
 		text = "scans the log of cluster " + clusterName(arg-1) + ", and " + text
 	case a == Lead:

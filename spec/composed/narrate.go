@@ -26,7 +26,8 @@ var (
 func (s *System) Narrate(old, now []*Process, parts []contract.Part[Msg]) string {
 	for _, part := range parts {
 		if Action(part.Instance.Action) == Refuse && !part.Lost {
-			return fmt.Sprintf("%s refuses %s's %s request, for its cluster id", s.info.ProcessName(part.Process), part.Message.Src, part.Message.Kind)
+			who, m := s.info.ProcessName(part.Process), part.Message
+			return fmt.Sprintf("%s refuses %s's %s request, for its cluster id", who, m.Src, m.Kind)
 		}
 	}
 	if len(parts) > 0 && Action(parts[0].Instance.Action) >= Replay {

@@ -70,7 +70,8 @@ func (p *page) replicaMutations(models *source) (bugs []knownBug) {
 			if literal, ok := n.(*ast.CompositeLit); ok && isKeyed(literal) {
 				fields := models.fields(literal)
 				if action, ok := strings.CutPrefix(fields["Action"], "kraft.Action"); ok && fields["ID"] != "" {
-					bugs = append(bugs, knownBug{id: p.textOf(fields["ID"]), title: p.textOf(fields["Title"]), action: action, model: fields["Model"]})
+					id, title := p.textOf(fields["ID"]), p.textOf(fields["Title"])
+					bugs = append(bugs, knownBug{id: id, title: title, action: action, model: fields["Model"]})
 				}
 			}
 			return true

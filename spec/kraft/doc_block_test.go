@@ -156,7 +156,8 @@ func (b block) fitsInPlace(rule *ast.FuncLit) bool {
 	}
 	only, assigns := rule.Body.List[0].(*ast.AssignStmt)
 	isLocal := func(target ast.Expr) bool { return root(target) == target || !b.isReference(root(target)) }
-	return assigns && !slices.ContainsFunc(only.Lhs, isLocal) && !slices.ContainsFunc(only.Rhs, func(e ast.Expr) bool { return b.hasEffect(e) })
+	hasEffect := func(value ast.Expr) bool { return b.hasEffect(value) }
+	return assigns && !slices.ContainsFunc(only.Lhs, isLocal) && !slices.ContainsFunc(only.Rhs, hasEffect)
 }
 
 func (b block) assignment(s *ast.AssignStmt) []string {

@@ -156,7 +156,8 @@ func (p *page) Values(typeNames, omitted string) string {
 			case *ast.ValueSpec:
 				first := spec.Names[0]
 				isOfType := p.info.Defs[first].Type().String() == p.current.name+"."+name
-				if first.IsExported() && isOfType && !p.isExtension(spec) && p.absent[p.info.Defs[first]] == 0 && !slices.Contains(strings.Fields(omitted), first.Name) {
+				isOmitted := p.isExtension(spec) || p.absent[p.info.Defs[first]] != 0 || slices.Contains(strings.Fields(omitted), first.Name)
+				if first.IsExported() && isOfType && !isOmitted {
 					values, details = append(values, "`"+first.Name+"`"), details+groupHeading.ReplaceAllString(doc, "")
 				}
 			}
