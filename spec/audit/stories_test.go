@@ -94,7 +94,7 @@ func rowsOfActions(module, actions string) string {
 	for _, row := range guards.Table[module] {
 		action, _, _ := strings.Cut(row.Guard, ".")
 		if !row.HasStory() && slices.Contains(strings.Fields(actions), action) {
-			lines = append(lines, fmt.Sprintf("| `%s` | %s |", guards.Heading(module, row.Guard), row.Text))
+			lines = append(lines, fmt.Sprintf("| `%s` | %s | %s |", guards.Heading(module, row.Guard), row.Text, row.Verdict()))
 		}
 	}
 	return strings.Join(lines, "\n")

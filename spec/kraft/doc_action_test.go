@@ -23,7 +23,7 @@ type notes struct {
 	// core is the implementation of the replica. implementations has the files that cannot be found by an action's name.
 	core            *source
 	implementations map[*ast.FuncDecl]string
-	// differences has the sentences on Kafka. placed holds the switches among them.
+	// differences has the sentences on Kafka that are not printed yet. placed holds the switches that have an action.
 	differences map[*ast.FuncDecl][]string
 	placed      map[string]bool
 	// bugs lists the mutations of each package.
@@ -136,11 +136,13 @@ func (p *page) Switches(action, ids string) string {
 		if s.Bug {
 			remark += ", a bug"
 		}
-		if s.From != 0 {
+		if s.From != 0 && s.From != s.To {
 			remark += ", from " + s.From.String()
 		}
-		if s.To != 0 {
+		if s.To != 0 && s.From != s.To {
 			remark += ", up to " + s.To.String()
+		} else if s.To != 0 {
+			remark += ", in " + s.To.String()
 		}
 		p.placed[id] = true
 		p.Differs(action, fmt.Sprintf("%s (%s)", s.Title, remark))
@@ -197,6 +199,9 @@ func (p *page) unplaced() (err error) {
 			err = errors.Join(err, fmt.Errorf("the switch %s is under no action: add it to %s", s.ID, pageTemplate))
 		}
 	}
+	for fn := range p.differences {
+		err = errors.Join(err, fmt.Errorf("%s has a difference from Kafka for %s, but does not show that action", pageTemplate, fn.Name))
+	}
 	for _, g := range p.guarantees {
 		formula := regexp.MustCompile(`never\b.*` + remarkMark + g.name + `\b`)
 		defines := func(d printed) bool {
@@ -239,6 +244,7 @@ func (p *page) action(fn *ast.FuncDecl) string {
 		bulleted("In Kafka:", p.differences[fn]),
 		bulleted("Known bugs:", p.bugsOf(fn)),
 	}
+	delete(p.differences, fn)
 	return strings.Replace(strings.Join(sections, "\n\n"), "\n```\n\n```go\n", "\n\n", 1)
 }
 
@@ -312,11 +318,9 @@ func (p *page) guardTable(action string, rows []guards.Row) string {
 	}
 	lines := []string{"| without | what happens | breaks |", "|---|---|---|"}
 	for _, r := range rows {
-		broken := "no outcome"
+		broken := r.Verdict()
 		if r.HasStory() {
 			broken = fmt.Sprintf("[%s](without.md#%s)", r.Property, anchor(guards.Heading(p.module(), r.Guard)))
-		} else if r.Progress {
-			broken = "progress"
 		}
 		lines = append(lines, fmt.Sprintf("| `%s` | %s | %s |", strings.TrimPrefix(r.Guard, action+"."), cell(r.Text), broken))
 	}

@@ -56,6 +56,20 @@ var pageEdits = []pageEdit{
 		now: "c.sometimes(DivergenceFound.If(c.learn(r, m)))\n", refusal: "has an effect",
 	},
 	{
+		name: "a goal depends on a local function", file: "kraft/election.go", old: onlyLearns,
+		now: "l := func() bool { return c.learn(r, m) }\nif l() {\nc.sometimes(DivergenceFound)\n}\n", shows: "if l() { }",
+	},
+	{
+		name: "the argument of a goal calls a variable", file: "kraft/election.go", old: onlyLearns,
+		now: "f := c.learn\nc.sometimes(DivergenceFound.If(f(r, m)))\n", refusal: "has an effect",
+	},
+	{
+		name: "a difference from Kafka is under no action", file: "kraft/testdata/protocol.md.tmpl", old: `.Switches "UpdateVoter"`,
+		now: `.Switches "mayChange"`, refusal: "does not show that action",
+	},
+	{name: "a constant changes", file: "kraft/data_log.go", old: "Offset = -1", now: "Offset = 0", shows: "`Unknown = 0`"},
+	{name: "a replica's step is no longer offered", file: "kraft/model_system.go", old: "s.Try(r, nil, ActionAbandonPreVote, Args{}, out)"},
+	{
 		name: "an unused argument of a rule has an effect", file: "kraft/fetch.go", old: "c.Rules.CountsAsProgress(r, m, valid)",
 		now: "c.Rules.CountsAsProgress(r, m, c.learn(r, m))", shows: "CountsAsProgress(r, m, learn(r, m))",
 	},

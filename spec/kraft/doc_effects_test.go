@@ -44,10 +44,13 @@ func (p *program) written(n ast.Node) (targets []ast.Expr) {
 		if builtin, ok := p.objectOf(n.Fun).(*types.Builtin); ok && slices.Contains([]string{"clear", "copy", "delete"}, builtin.Name()) {
 			return n.Args[:1]
 		}
-		if _, body := p.target(n); body == nil || isGuard(n) || method(n) == "sometimes" || !p.changesArguments(body) {
+		// A variable may hold any function.
+		_, isVariable := p.objectOf(n.Fun).(*types.Var)
+		if isVariable && !p.isRule(n.Fun) {
+			targets = append(targets, n.Fun)
+		} else if _, body := p.target(n); body == nil || isGuard(n) || method(n) == "sometimes" || !p.changesArguments(body) {
 			return nil
-		}
-		if selector, ok := n.Fun.(*ast.SelectorExpr); ok {
+		} else if selector, ok := n.Fun.(*ast.SelectorExpr); ok {
 			targets = append(targets, selector.X)
 		}
 		for _, argument := range n.Args {

@@ -19,7 +19,7 @@ import (
 
 const (
 	pageFile     = "../../docs/protocol.md"
-	pageTemplate = "testdata/protocol.md.tmpl"
+	pageTemplate = "../kraft/testdata/protocol.md.tmpl"
 )
 
 // checkPage compares the page with the source, or rewrites it.

@@ -249,13 +249,25 @@ func (p *program) initialValue(at token.Pos) (value ast.Node) {
 	return value
 }
 
-// lookUp returns a function by its name, or a method as Type.Name. Methods of the context need no type.
-func (s *subject) lookUp(name string) *ast.FuncDecl {
-	i := slices.IndexFunc(s.own.functions, func(fn *ast.FuncDecl) bool { return s.qualified(fn) == name })
-	if i < 0 {
+// functionsNamed returns the functions of a name, or the methods named as Type.Name. Methods of the context need no type. It leaves out the
+// wrappers that keep released names.
+func (s *subject) functionsNamed(name string) []*ast.FuncDecl {
+	list := slices.DeleteFunc(slices.Clone(s.own.functions), func(fn *ast.FuncDecl) bool {
+		return s.qualified(fn) != name || strings.HasPrefix(s.base(fn), "former")
+	})
+	if len(list) == 0 {
 		s.lacks(name)
 	}
-	return s.own.functions[i]
+	return list
+}
+
+// lookUp is like functionsNamed, for a name that only one function may have.
+func (s *subject) lookUp(name string) *ast.FuncDecl {
+	list := s.functionsNamed(name)
+	if len(list) > 1 {
+		panic(fmt.Errorf("%s names %s, of which package %s has several", pageTemplate, name, s.name))
+	}
+	return list[0]
 }
 
 // field returns a field, which is named as Type.Field.
@@ -279,7 +291,7 @@ func (s *subject) lacks(name string) {
 func (s *subject) matching(names string) (list []*ast.FuncDecl) {
 	for name := range strings.FieldsSeq(names) {
 		if !strings.HasSuffix(name, ".go") {
-			list = append(list, s.lookUp(name))
+			list = append(list, s.functionsNamed(name)...)
 			continue
 		}
 		for _, fn := range s.own.functions {

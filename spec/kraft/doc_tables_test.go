@@ -158,7 +158,8 @@ func (p *page) Values(typeNames, omitted string) string {
 				isOfType := p.info.Defs[first].Type().String() == p.current.name+"."+name
 				isOmitted := p.isExtension(spec) || p.absent[p.info.Defs[first]] != 0 || slices.Contains(strings.Fields(omitted), first.Name)
 				if first.IsExported() && isOfType && !isOmitted {
-					values, details = append(values, "`"+first.Name+"`"), details+groupHeading.ReplaceAllString(doc, "")
+					values = append(values, "`"+first.Name+p.givenValue(spec)+"`")
+					details += groupHeading.ReplaceAllString(doc, "")
 				}
 			}
 		})
@@ -169,6 +170,16 @@ func (p *page) Values(typeNames, omitted string) string {
 	}
 	return strings.Join(lines, "\n")
 }
+
+// givenValue returns " = " and the value of a constant that is a number, and "" for a member of an enumeration.
+func (p *page) givenValue(constant *ast.ValueSpec) string {
+	if len(constant.Values) == 0 || !number.MatchString(p.code(constant.Values[0])) {
+		return ""
+	}
+	return " = " + p.code(constant.Values[0])
+}
+
+var number = regexp.MustCompile(`^-?\d+$`)
 
 // Guarantees prints the safety properties of the current package as a table, except for the omitted ones. Each must get a formula.
 func (p *page) Guarantees(omitted string) string {
@@ -182,6 +193,9 @@ func (p *page) Guarantees(omitted string) string {
 			fields := p.fields(literal)
 			name := fields["Name"]
 			if of, isSafety := holdsIn[fields["Kind"]]; isSafety && name != "" && !slices.Contains(strings.Fields(omitted), name) {
+				if fields["Restates"] != "" {
+					fields["Doc"] += " (restates a guard)"
+				}
 				lines = append(lines, fmt.Sprintf("| `%s` | %s | %s |", name, of, fields["Doc"]))
 				p.guarantees = append(p.guarantees, guarantee{p.current, name})
 			}

@@ -69,8 +69,8 @@ func skips(m *Model, r *Replica, yield func(Args)) {
 	}
 }
 
-// omitLeader emits a copy of a step whose response names no leader, if that is allowed.
-func (s *System) omitLeader(r *Replica, m *Msg, args Args, out *Steps) {
+// offerWithoutLeader emits a copy of a step whose response names no leader, if that is allowed.
+func (s *System) offerWithoutLeader(r *Replica, m *Msg, args Args, out *Steps) {
 	last := &out.List[len(out.List)-1]
 	if last.SendN > 0 && s.Ctx.MayOmitLeader(&last.Next) {
 		args.OmitLeader = true

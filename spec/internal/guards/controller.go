@@ -24,7 +24,7 @@ var controller = []Row{
 		"a leader decides before it has replayed its log, and writes a second bootstrap"),
 	breaks("Activate.IsClaimed", "SourceOrder", "bootstrap-format",
 		"a controller activates before it has started, and writes a bootstrap that none of its files has"),
-	spares("AppendChunk.IsWriting", "the step has no meaning: in any other phase, activation has no next batch"),
+	unmodelled("AppendChunk.IsWriting", "the step has no meaning: in any other phase, activation has no next batch"),
 	spares("AppendOrdinary.IsUp", "no step changes: a stopped controller neither leads nor is active"),
 	spares("AppendOrdinary.IsLeader",
 		"no step changes: a controller becomes a standby when it stops leading, so `IsActive` refuses"),

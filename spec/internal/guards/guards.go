@@ -21,10 +21,23 @@ type Row struct {
 	Model, Property string
 	// Progress is set if no safety property needs the guard, but a cluster may never settle without it.
 	Progress bool
+	// Unmodelled is set if the guard may well be needed, but no model has the case that would show it.
+	Unmodelled bool
 }
 
 // HasStory reports whether the row names a counterexample. Otherwise its text is a reason.
 func (r Row) HasStory() bool { return r.Model != "" }
+
+// Verdict says in a few words what breaks without a guard that has only a reason.
+func (r Row) Verdict() string {
+	switch {
+	case r.Progress:
+		return "progress"
+	case r.Unmodelled:
+		return "not modelled"
+	}
+	return "no outcome"
+}
 
 // ChangesNoStep reports whether the reason claims that the same steps are enabled without the guard, with the same effects.
 func (r Row) ChangesNoStep() bool { return strings.HasPrefix(r.Text, "no step changes") }
@@ -36,6 +49,9 @@ func breaks(guard, property, model, text string) Row {
 
 // stalls returns the row of a guard that only progress needs.
 func stalls(guard, reason string) Row { return Row{Guard: guard, Text: reason, Progress: true} }
+
+// unmodelled returns the row of a guard whose purpose the models cannot show.
+func unmodelled(guard, reason string) Row { return Row{Guard: guard, Text: reason, Unmodelled: true} }
 
 // spares returns the row of a guard that no outcome needs.
 func spares(guard, reason string) Row { return Row{Guard: guard, Text: reason} }

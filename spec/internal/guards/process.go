@@ -29,7 +29,7 @@ var process = []Row{
 		"a client's record is committed before the bootstrap has taken effect"),
 	breaks("AddVoter.HasFetched", "VoterExists", "discovery-two-clusters",
 		"a leader adds a node that still looks for its cluster, and stores nothing"),
-	spares("AddVoter.IsController",
+	unmodelled("AddVoter.IsController",
 		"a broker becomes a voter. Its replica keeps the log safe as any other, but it has no controller to write metadata"),
 	spares("TakeSnapshot.ControllerRuns",
 		"no step changes: a broker has loaded no record into a controller, so `EndsAtLoaded` refuses"),

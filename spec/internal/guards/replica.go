@@ -167,7 +167,7 @@ var replica = []Row{
 			"are committed"),
 	spares("Flush.IsUp", "no step changes: a crash leaves the log equal to the disk, so `SomethingToFlush` refuses"),
 	spares("Flush.SomethingToFlush", "a flush writes nothing, and a leader only applies the commit rule once more"),
-	spares("Flush.FlushInRange",
+	unmodelled("Flush.FlushInRange",
 		"it only limits the parameter, which models choose in that range. No disk takes a flush back"),
 	spares("QueueAppend.IsLeader",
 		"no step changes: only a leader has written a `LeaderChange` in its role, which the next guard requires"),
@@ -184,9 +184,9 @@ var replica = []Row{
 	spares("BeginSnapshot.IsUp", "no step changes: nothing is below the unknown high watermark of a stopped replica"),
 	stalls("BeginSnapshot.SnapshotIsLater", "a replica keeps writing snapshots that `FinishSnapshot` deletes"),
 	spares("BeginSnapshot.SnapshotInLog", "no step changes: the flushed records are a part of the log"),
-	spares("BeginSnapshot.BelowHighWatermark",
-		"`FinishSnapshot` keeps only a committed snapshot. It takes the contents at that time, so the specification "+
-			"misses a truncation in between"),
+	unmodelled("BeginSnapshot.BelowHighWatermark",
+		"a real snapshot could hold records that are truncated while it is written. Here `FinishSnapshot` takes the "+
+			"contents, and checks the high watermark again"),
 	breaks("BeginSnapshot.BelowFlushed", "LogContiguity", "from-transfer slow-snapshots=true",
 		"the finished snapshot is durable before its records are, so after a crash the log ends before it"),
 	spares("FinishSnapshot.IsWriting", "the step has no effect: `keepsWritten` is false if no snapshot is in progress"),
@@ -233,9 +233,9 @@ var replica = []Row{
 		"a prospective voter installs the snapshot that it has received in this epoch. Any other change of role discards it"),
 	breaks("InstallSnapshot.SnapshotReceived", "CommittedStable", "snapshot",
 		"a follower replaces its log with a snapshot whose contents it does not have"),
-	spares("InstallSnapshot.SnapshotWanted",
-		"a follower replaces a log that a late response has extended past the snapshot. It has not acknowledged those "+
-			"records, provided that it sends no fetch during a transfer, as in the models"),
+	breaks("InstallSnapshot.SnapshotWanted", "LeaderCompleteness", "snapshot-late voters=3 observers=0 epochs=2 stand=A/B snapshots=1 immediate=Vote,BeginQuorumEpoch,FetchSnapshot",
+		"a follower replaces a log that a late response has extended past the snapshot, and loses a record that a "+
+			"majority has flushed"),
 	spares("InstallSnapshot.LogFlushed",
 		"the snapshot replaces a log with unflushed changes. It replaces the disk too, so none of them remains"),
 	spares("AbandonSnapshot.IsReceiving", "the step has no effect: there is no transfer to discard"),
@@ -245,7 +245,7 @@ var replica = []Row{
 		"a follower writes a voter set of its own into the leader's epoch"),
 	breaks("AddVoter.EpochCommitted", "LeaderCompleteness", "two-changes removes=1 adds=1 observers=1 changing=D,E",
 		"two leaders each change the same voter set, and the two new majorities do not overlap"),
-	spares("AddVoter.IsDynamic",
+	unmodelled("AddVoter.IsDynamic",
 		"a voter is added before the upgrade, without a `KRaftVersion`. The new majorities still overlap the static ones."+
 			" No model offers this to a quorum that stays static"),
 	breaks("AddVoter.NoUncommittedChange", "LeaderCompleteness", "replace-disk",
@@ -255,7 +255,7 @@ var replica = []Row{
 		"a follower removes the leader in its own log, and commits that alone"),
 	breaks("RemoveVoter.EpochCommitted", "LeaderCompleteness", "two-changes",
 		"two leaders each remove a voter from the same set, and the two new majorities do not overlap"),
-	spares("RemoveVoter.IsDynamic",
+	unmodelled("RemoveVoter.IsDynamic",
 		"a voter is removed before the upgrade, without a `KRaftVersion`. That is still a change by one voter. No model "+
 			"offers this to a quorum that stays static"),
 	breaks("RemoveVoter.NoUncommittedChange", "LeaderCompleteness", "from-uncommitted-remove",
@@ -267,7 +267,7 @@ var replica = []Row{
 	spares("UpdateVoter.EpochCommitted",
 		"a new leader repeats its voter set, which changes no majority. A real change then waits for this record, which "+
 			"is of its epoch"),
-	spares("UpdateVoter.IsDynamic",
+	unmodelled("UpdateVoter.IsDynamic",
 		"the static voters are written before the upgrade, without a `KRaftVersion`. No model offers this to a quorum "+
 			"that stays static"),
 	spares("UpdateVoter.NoUncommittedChange",
@@ -281,7 +281,7 @@ var replica = []Row{
 
 	// Crashes and lost disks.
 	spares("Crash.IsUp", "a stopped replica crashes again, and has nothing left to lose"),
-	spares("Crash.KeepInRange", "it only limits the parameter, which selects one of the logs that a crash may leave"),
+	unmodelled("Crash.KeepInRange", "it only limits the parameter, which selects one of the logs that a crash may leave"),
 	spares("Restart.IsDown",
 		"a running replica takes its starting role without a crash. That role is never `Leader`, and a candidate has only"+
 			" its own vote"),
@@ -291,7 +291,7 @@ var replica = []Row{
 			"happens"),
 
 	// Quorate's extensions.
-	spares("LoseRecords.KeepInRange", "it only limits the parameter: damage leaves a prefix of the log on disk"),
+	unmodelled("LoseRecords.KeepInRange", "it only limits the parameter: damage leaves a prefix of the log on disk"),
 	breaks("StartRead.IsLeader", "LinearizableRead", "voters-reads",
 		"a read begins at a follower's high watermark, which may be behind"),
 	spares("StartRead.NotReading", "a new round replaces the pending read, and needs confirmations of its own"),
