@@ -33,22 +33,35 @@ func (r *Replica) assert(cond bool, what string) {
 	}
 }
 
-// assertInvariants checks the invariants that the comment of Replica lists.
+// assertInvariants checks the invariants that the comments of Replica and logState state.
 func (r *Replica) assertInvariants() {
 	l := &r.log
 	r.assert(r.durable == r.election() && r.durableFloor == r.floor, "the election state is not stored")
 	r.assert(l.lastEpoch() <= r.epoch, "the log has records of a later epoch")
 	r.assert(l.start <= l.flushed && l.flushed <= l.end, "the flushed offset is outside the log")
+	r.assert(len(l.epochs) == 0 || l.epochs[0].Start == l.start, "the first epoch does not begin at the log start")
+	for i := range r.voters {
+		r.assert(r.peers[i].id == r.voters[i].ID, "the peers are not in the order of the voters")
+	}
 	r.assert(r.hw <= r.highestHW && r.highestHW <= l.end, "the log lacks committed records")
 	if r.role == Leader {
-		r.assert(r.leader == r.cfg.ID, "a Leader names another leader")
-		r.assert(len(r.lead.voters) == len(r.voters), "a Leader tracks other voters than those in force")
+		r.assertLeaderInvariants()
 		return
 	}
 	r.assert(r.role != Follower || r.leader != NoReplica && r.leader != r.cfg.ID, "a Follower names no other leader")
 	fetches := len(r.parked) + len(r.observers.parked) + len(r.pipelines)
 	clients := r.clients.pending() + len(r.reads.waiting) + len(r.reads.serving)
 	r.assert(fetches+clients == 0 && !r.change.active, "requests wait for a replica that is not the leader")
+}
+
+// assertLeaderInvariants checks those of leaderState.
+func (r *Replica) assertLeaderInvariants() {
+	r.assert(r.leader == r.cfg.ID, "a Leader names another leader")
+	r.assert(r.hw == UnknownOffset || r.hw > r.lead.epochStart, "a Leader's high watermark covers no record of its epoch")
+	r.assert(len(r.lead.voters) == len(r.voters), "a Leader tracks other voters than those in force")
+	for i := range r.lead.voters {
+		r.assert(r.lead.voters[i].end <= r.log.end, "a voter has acknowledged more than the leader's log")
+	}
 }
 
 // describe returns the replica's state and its last inputs.

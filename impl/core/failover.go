@@ -1,8 +1,8 @@
 package core
 
 // These rules shorten the time without a leader. A voter "stands" when it begins a pre-vote. The times are those of the
-// default election timeout, and scale with it. Rules 1 to 8 and the turns are in this file, 11 to 16 in failover_rivals.go,
-// 9, 17 and 18 in failover_retries.go, and 19 to 21 in firstfetch.go.
+// default election timeout, and scale with it. Each rule names its function. Most are in this file, failover_rivals.go (11 to
+// 16), failover_retries.go (9, 17 and 18) and firstfetch.go (19 to 21).
 //
 // A follower loses its leader before the fetch timeout, and then grants pre-votes:
 //

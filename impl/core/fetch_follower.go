@@ -108,6 +108,7 @@ func (r *Replica) handleFetchResponse(in *Input, p *peer, roleChanged bool) {
 // truncate drops the records from an offset on, with their voter sets. The log is not settled until that is durable:
 // otherwise a crash could bring dropped records back behind new ones.
 func (r *Replica) truncate(to Offset) {
+	r.assert(r.role == Follower, "a replica that is not a follower truncated its log")
 	r.assert(to >= r.highestHW, "truncation below the high watermark")
 	r.log.cut(to)
 	if r.history.cut(to) {

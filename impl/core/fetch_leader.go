@@ -18,7 +18,8 @@ package core
 //     its sender does not have, and could commit them without a majority (KAFKA-13141).
 //   - A fetch is counted for a voter only if its directory id matches too, where the voter set has one. A replaced disk
 //     has none of the voter's records (KIP-853).
-//   - A fetch is counted on arrival. Its response may wait (parked.go), which delays no commit of records that it has.
+//   - A fetch is counted on arrival, so a response that waits (parked.go) delays no commit of records that its sender has.
+//     When that wait ends, the fetch is validated and counted again.
 
 // handleFetchRequest counts a valid fetch, and answers it now or later. (KafkaRaftClient.handleFetchRequest)
 func (r *Replica) handleFetchRequest(in *Input) {

@@ -43,7 +43,7 @@ type leaderState struct {
 	nextProbe   Ticks      // when the round trips may be measured again
 }
 
-// voterState is a leader's view of one voter. Only end and confirmed affect safety.
+// voterState is a leader's view of one voter. Only the first three fields affect safety.
 type voterState struct {
 	// end is the offset below which the voter has flushed the leader's log, or UnknownOffset. It is the offset of the
 	// voter's last valid fetch, and for the leader itself its flushed end. It is never above the leader's log end. It

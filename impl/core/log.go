@@ -78,8 +78,9 @@ func (l *logState) diverges(offset Offset, epoch Epoch) (EpochEnd, bool) {
 // is how far the leader's end offset lies inside one. An epoch has one leader, and so the same batches
 // in all logs; inBatch is 0 unless voters that had lost their disks led an epoch twice.
 func (l *logState) truncationPoint(d EpochEnd, inBatch Offset) Offset {
+	// Epoch 0 has no records. A leader that names it has none as early as this log's, so the end that it gives applies.
 	local := EpochEnd{Epoch: 0, End: l.end}
-	if d.Epoch != 0 { // the leader has no earlier record at all if it names epoch 0, and then its end applies
+	if d.Epoch != 0 {
 		local = l.endOffsetForEpoch(d.Epoch)
 	}
 	if local.Epoch == d.Epoch && d.End < local.End {

@@ -7,8 +7,8 @@ import (
 )
 
 // A leader that has nothing new for a valid fetch holds its response back: it parks the fetch. The next record or commit
-// then reaches the follower at once, without polling. The fetch was counted on arrival (fetch_leader.go), so this file
-// decides only when the response leaves.
+// then reaches the follower at once, without polling. This file decides only when the action of fetch_leader.go
+// is taken a second time, to respond. That repeats an acknowledgement which is still true.
 //
 // Invariants:
 //

@@ -15,7 +15,7 @@ import (
 //
 //   - Only the offset of a fetch counts as an acknowledgement, on its arrival. What the leader has sent never does.
 //   - The responses of a pipeline are consecutive. The follower checks that (pipeline_follower.go).
-//   - No records are sent while the unacknowledged bytes reach the MaxBytes of one fetch.
+//   - No records are sent while the unacknowledged bytes reach the MaxBytes of one fetch, unless the pipeline is closing.
 
 // MaxFetchWindow is the most fetches that a follower has in flight.
 const MaxFetchWindow = 32

@@ -53,7 +53,7 @@ type Replica struct {
 	resigned         resignedState
 	electionDeadline Ticks // Unattached, Prospective, Candidate and Resigned; Never for an Unattached observer
 
-	// What waits for a leader. It is not part of lead, because failWaiting must answer it after the leadership has ended.
+	// What waits for a leader. It is not part of lead, because poll must answer it after the leadership has ended.
 	clients   clientState
 	reads     readState
 	change    voterChange

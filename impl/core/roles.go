@@ -47,7 +47,8 @@ func (n *nomineeState) start(voters []ReplicaKey, self int) {
 // followerState is a follower's view of its leader.
 type followerState struct {
 	deadline Ticks // the fetch timer
-	// fetched is set once the leader has answered a fetch in this epoch.
+	// fetched is set once the leader has answered a fetch, since this replica last became its Follower. With
+	// GrantPreVoteAfterEnd, its resignation clears it.
 	fetched bool
 	// mayBeRemoved makes a voter send its next fetch to a bootstrap server, because it may have missed its removal.
 	mayBeRemoved bool

@@ -19,6 +19,6 @@
 // any snapshot is durable before the log start moves to its end. [Open] completes the work after a crash between
 // the two steps.
 //
-// The package has no socket, timer or clock, and no goroutine outlives a call. It retries nothing: a storage or hook
-// error stops the replica.
+// The package has no socket, timer or clock, and no goroutine outlives a call. It repeats only a failed read, once.
+// Any other storage or hook error stops the replica.
 package driver

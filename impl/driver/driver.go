@@ -36,8 +36,8 @@ type Config struct {
 	CheckEnd func(log.Recovered) error
 }
 
-// Driver is the storage of one replica for one incarnation. Only Flush, VerifySnapshot, SaveStart, DeleteOld,
-// ReadChunkAhead, NoteCommitted and RestoreFiles may be called concurrently with other methods.
+// Driver is the storage of one replica for one incarnation. Only Flush, VerifySnapshot, VerifiedVoters, SaveStart,
+// DeleteOld, ReadChunkAhead, Records, NoteCommitted and RestoreFiles may be called concurrently with other methods.
 //
 // Between two calls of Apply, the log has the start and the end that the core has, and is flushed at least as far as the
 // core believes. check verifies that for each event.

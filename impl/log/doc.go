@@ -17,7 +17,8 @@
 //	   │              TruncateTo ──Flush──► Append is allowed again
 //	  Open: scan, cut a torn tail, refuse corruption
 //
-// The log never retries. After a failed write or flush, or a bad checksum, every call returns that error.
+// The log repeats a failed read once, and nothing else. After a failed write or flush, or a bad checksum,
+// every call returns that error.
 //
 // A torn tail and corruption look alike, and truncating a corrupt log loses acknowledged records (Alagappan et al.,
 // "Protocol-Aware Recovery for Consensus-Based Storage", FAST 2018). See [Open] for how the log distinguishes them.

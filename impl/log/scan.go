@@ -16,10 +16,12 @@ import (
 //	only padding follows                                                the end of the log
 //	only its epoch is wrong                                             corrupt
 //	a valid batch follows, with no unwritten sector between them        corrupt
-//	anything else                                                       a torn write, which is cut off
+//	it has its full length, and no unwritten sector (isWhole)           to be cut off, but marked as Whole
+//	anything else                                                       a torn write, to be cut off
 //
-// The rule behind the table: a crash can only leave whole sectors unwritten, and only those that were not flushed. Whatever
-// that cannot explain may have been acknowledged, and is never cut.
+// The rule behind the table: a crash can only leave whole sectors unwritten, and only those that were not flushed. Other
+// damage may be in acknowledged records. If it is in the last batch alone, [Open] still cuts it, as Kafka does. So the
+// check function of [OpenChecked] sees the mark first, and a node refuses such a log and repairs it.
 
 // scanBytes is how much of a segment is read at once, in bytes.
 const scanBytes = 1 << 20
@@ -76,10 +78,11 @@ func isWhole(rest []byte, pos, end int64) bool {
 	if hasWrongLength(rest, end) {
 		return true
 	}
-	if _, reason, incomplete := parse(rest); reason == "" || incomplete {
+	if _, reason, incomplete := parse(rest); reason == "" || incomplete { // it has another offset, or the file ends in it
 		// The checksum does not cover the base offset. If that begins with padding or zeros, its sector was not written.
 		return reason == "" && rest[0] != padByte && !lostSector(rest, 1, pos, end)
 	}
+	// Its checksum or its header is wrong. If its offset and length are right, look for a part that was never written.
 	size := lengthOverhead + int64(binary.BigEndian.Uint32(rest[posLength:]))
 	if int64(binary.BigEndian.Uint64(rest)) != end || size < HeaderSize || size > int64(len(rest)) {
 		return false
@@ -97,6 +100,7 @@ func hasWrongLength(rest []byte, end int64) bool {
 	if size < HeaderSize || size > MaxBatchBytes+lengthOverhead {
 		return false
 	}
+	// Take all bytes before the padding for one batch, and see whether its checksum then matches.
 	corrected := bytes.Clone(rest[:size])
 	binary.BigEndian.PutUint32(corrected[posLength:], uint32(size-lengthOverhead))
 	b, reason, _ := parse(corrected)

@@ -11,7 +11,15 @@ import (
 // The goroutine of a group (group.go). Each attempt collects the commands that still need a response, proposes or forwards them,
 // and settles them with the responses. A repetition has the same record, and so the same session number.
 //
-// Invariant: a call is in doubt from the first attempt that may have reached the log. It then never fails without ErrUnknown.
+// For example, a follower forwards three commands, and the response has two results and asks to retry the third. The group
+// then ends its first round, which lets two callers return. It sends the third again, and ends when that has its result.
+//
+// Invariants:
+//
+//   - The first attempt seals the group: it takes no further caller, so calls does not move while sent points into it.
+//   - A call is in doubt from the first attempt that may have reached the log. It then never fails without ErrUnknown.
+//   - After an attempt without a final response, the log or a connection may still refer to the records. The group is then
+//     marked isLent, and its buffers are left to the garbage collector instead of being reused.
 
 func (c *groupedCall) needsResponse() bool {
 	return !c.executed && c.err == nil && !isClosed(c.abandoned)
@@ -25,7 +33,7 @@ func (g *group) run() {
 		if g.isSettled() {
 			return true
 		}
-		if g.answered > answered {
+		if g.answered > answered { // some callers need not wait for the next attempt
 			g.nextRound()
 		}
 		return false
@@ -82,6 +90,8 @@ func (g *group) attempt() {
 // forward sends the commands to the leader. The pacer calls it when a call may start.
 func (g *group) forward() {
 	records := g.collect()
+	// The callers of a large group mostly write again at once. The next call waits until all of them have returned, so that they
+	// share it too. release ends that wait, through returned.
 	if len(records) >= crowd && g.returned == nil {
 		g.returned = g.pacer.hold()
 	}
@@ -99,7 +109,7 @@ func (g *group) propose() {
 		if g.returned != nil { // this node was a follower at an earlier attempt
 			g.returned()
 		}
-		g.returned = returned
+		g.returned = returned // the log's next batch waits for these callers in the same way
 		g.responses = g.n.appendResults(g.responses[:0], g.records, base)
 		g.settle(g.responses)
 	case errors.Is(err, node.ErrTooLarge): // serveAll divides them
@@ -150,7 +160,7 @@ func (g *group) settleAll(r message) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.reason = string(r.body)
-	g.isLent = true // the log or a connection may still hold the records
+	g.isLent = true
 	for _, c := range g.sent {
 		g.note(c, r)
 	}
@@ -203,10 +213,10 @@ func (g *group) finish(stopped, unreadable error) (abandoned bool) {
 		case c.executed || c.err != nil: // it has its outcome
 		case stopped != nil:
 			c.err = g.n.opError(stopped, "", c.inDoubt)
-		case c.inDoubt:
+		case c.inDoubt: // its caller has left
 			abandoned = true
 		}
-		if c.isOwn {
+		if c.isOwn { // a number of the node's session, whose floor may now pass it; a caller of ApplyOnce manages its own
 			g.session.finish(c.header, errors.Is(c.err, ErrSession))
 		}
 	}

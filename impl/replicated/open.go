@@ -19,15 +19,15 @@ import (
 // Open has three parts: it builds the Node, starts its replica, and waits until the node is ready to serve. The supervisor does the
 // second, and calls back to prepare the directory (program.go).
 //
-// A failed Open leaves nothing running that the next one does not wait for. Before the start, nothing runs. A failed start
-// releases what it holds. After the start, abortOpen closes the node and resets the machine (failedopen.go).
+// A failed Open can be repeated with the same machine. Before the start, nothing runs. A failed start releases what it holds.
+// After the start, abortOpen closes the node and resets the machine, or leaves that to the next Open (failedopen.go).
 
 // machineTimeout is how long Close waits for a call of the machine.
 const machineTimeout = 2 * time.Second
 
 // Open starts a node, and restores its machine from the latest snapshot. If the node joins a cluster, Open returns
 // when it has caught up and become a voter. A restart does not wait for other nodes, unless it needs them to repair
-// a damaged file. ctx limits only the call.
+// a damaged file or to finish its join. ctx limits only the call.
 //
 // After an error, Open may be repeated with the same Config. A machine in memory is restored to its first state for that,
 // if it has executed commands, and ctx does not limit that Restore. If the error says that the node is still closing, another

@@ -11,11 +11,12 @@ import (
 )
 
 // A linearizable query has two parts. The leader confirms that it still leads, and returns its high watermark, the read index.
-// Then this node waits until its own machine has reached that offset, and asks it. So queries add nothing to the leader's log
-// or to its machine's work.
+// Then this node waits until its own machine has reached that offset, and asks it. So queries add nothing to the work of the
+// leader's machine.
 
 // Query answers a query from this node's machine, after the machine has applied every command that completed before
-// the call. It is linearizable, and writes nothing to the log. If ctx ends, the machine's Query may still be running.
+// the call. It is linearizable. It writes nothing to the log, unless the leader cannot connect to its followers, and must
+// commit an empty record to show that it leads. If ctx ends, the machine's Query may still be running.
 func (n *Node) Query(ctx context.Context, query []byte) (result []byte, err error) {
 	defer func() { n.failedReads.note(err) }()
 	if err := n.barrier(ctx); err != nil {

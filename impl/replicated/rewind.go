@@ -11,9 +11,19 @@ import (
 	"github.com/quorate/quorate/impl/snapshot"
 )
 
-// A machine on disk has its results only from its node's log start on, and the sessions need them when the log is replayed.
-// If a repair loses the checkpoint there, the leader may send an older one. The machine then takes the leader's state too. If
-// the leader sends none, the node repeats the repair, which asks it to take one.
+// A repair can move a node's log start back, which is called a rewind. This file keeps a DiskMachine correct across that.
+//
+// Such a machine stores the result of each command. When a start replays the log, it skips the commands up to the machine's
+// index, and rebuilds the sessions from those stored results. The machine may delete the results below the log start (Sync).
+//
+// For example, the log starts at the checkpoint at offset 500, and the machine has index 700 and the results from 500 on. That
+// checkpoint is damaged, so the repair drops the log, and notes 500 (noteRewind). What follows depends on the leader:
+//
+//	it sends a checkpoint at 600   the replay from there finds all results
+//	it sends one at 400            the results from 400 to 499 are gone, so the machine also takes the leader's state (loadOnDisk)
+//	it sends its log from 0        the replay fails (checkResults), and the next repair asks the leader for a checkpoint
+//
+// Invariant: no command is skipped whose result the machine may have deleted.
 
 // resultsFromFile holds that log start, until the machine has the results for the node's new log.
 const resultsFromFile = "results-from"
@@ -33,9 +43,9 @@ func (n *Node) readResultsFrom() error {
 	return nil
 }
 
-// noteRewind implements Rewinding of [recovery.HealOptions].
+// noteRewind durably notes the old log start, before a repair gives it up. It implements Rewinding of [recovery.HealOptions].
 func (n *Node) noteRewind(logStart int64) error {
-	offset := max(logStart, n.lacksResultsBelow.Load())
+	offset := max(logStart, n.lacksResultsBelow.Load()) // an earlier rewind may not have ended
 	n.lacksResultsBelow.Store(offset)
 	return smallfile.Replace(fileSystem(&n.cfg), n.resultsFromPath(), smallfile.Number(offset))
 }
@@ -45,7 +55,7 @@ func (n *Node) endRewind() error {
 	if n.lacksResultsBelow.Load() == 0 {
 		return nil
 	}
-	if _, err := n.syncMachine(n.waitingFS()); err != nil {
+	if _, err := n.syncMachine(n.waitingFS()); err != nil { // first, or a crash could bring the old state back without the file
 		return err
 	}
 	n.lacksResultsBelow.Store(0)
@@ -57,7 +67,11 @@ func (n *Node) endRewind() error {
 
 // checkResults returns an error if the machine would have to replay a command whose result it no longer has.
 func (n *Node) checkResults(offset int64) error {
-	if below := n.lacksResultsBelow.Load(); offset < below && offset <= n.machine.Index() {
+	below := n.lacksResultsBelow.Load()
+	if offset >= below {
+		return nil
+	}
+	if wouldSkip := offset <= n.machine.Index(); wouldSkip { // a later command is executed, and so has a fresh result
 		return fmt.Errorf("the state machine has no results below index %d, and %w", below, node.ErrNeedsSnapshot)
 	}
 	return nil

@@ -35,7 +35,8 @@ import (
 //
 // Checkpoints, disks and ranks are options. Each is a group of fields (setup.go), and the calls that serve it are marked here.
 
-// search holds the state of one breadth-first run. While a level is expanded, workers write only to seen and to its atomics.
+// search holds the state of one breadth-first run. While a level is expanded, workers change only the tables, the atomic
+// fields, the first failure, and the entries of level that they have taken.
 type search struct {
 	spec     *Erased
 	info     *contract.Info

@@ -14,6 +14,7 @@ import (
 // action gives 5, so the event is rejected with "state.hw: specification 5, trace 7".
 //
 // Every field that an event has is compared. A field of the state may be absent, as in Kafka's logs, and is then not checked.
+// The exception is the floor, whose absence means that there is none.
 // A change of the log or the disk may be absent only if the recording says that it omits all of them.
 //
 // An event's fields map to the specification's as follows:
@@ -49,14 +50,14 @@ func (v *Verifier) State(c *Comparison, r *kraft.Replica, s *event.State) {
 	if s.Has&event.HasVoted != 0 {
 		v.compareVote(c, r, s.Voted)
 	}
-	if s.Has&event.HasHighWatermark != 0 && !c.forgets {
+	if s.Has&event.HasHighWatermark != 0 && !c.forgets { // forgets is the tolerated difference ResignedForgets
 		Same(c, "state.hw", int64(r.HighWatermark), s.HighWatermark)
 	}
 	if s.Has&event.HasVoters != 0 {
 		v.compareVoters(c, r, s.Voters)
 	}
 	snapshotState(c, r, s)
-	if floor := FloorOf(s); r.Floor != floor { // an absent floor means that there is none
+	if floor := FloorOf(s); r.Floor != floor {
 		c.Differ("state.floor", FloorText(r.Floor), FloorText(floor))
 	}
 	if s.Has&event.HasLogEnd != 0 {

@@ -9,7 +9,14 @@ import (
 	"github.com/quorate/quorate/traces/event"
 )
 
-// The goroutines that read connections deliver their messages here, and usually run the steps for them at once.
+// The goroutines that read connections deliver their messages here, and usually run the steps for them at once. Before
+// each step, prepare does what the core cannot, since that knows neither connections nor bytes.
+//
+// Invariants:
+//
+//   - The core sees a request only after its connection is in stepper.inbound. So the response finds its way back, even if it
+//     is sent in a later step. The entry goes when the connection closes, and a response without one is dropped.
+//   - The core sees no Fetch from a log with another history (history.go), which it would count as an acknowledgement.
 
 // input is an input of the core, with its connection.
 type input struct {
@@ -21,17 +28,26 @@ type input struct {
 	accepted *server.Conn // InputRequest
 	header   wire.Header
 	cluster  string // the id in the request
-	held     bool   // the loop has kept a copy until the end of a flush (stepOrHold)
+	held     bool   // a pipelined response waits for a flush (stepOrHold), so its buffer is not free yet
 }
 
 // inboundRequest is the last request on an accepted connection.
 type inboundRequest struct {
-	on       *server.Conn
-	header   wire.Header
-	link     driver.Link    // the connection's name in the trace
-	has      position       // the end of the sender's log
-	stated   stated         // the ids in the request
-	recorded *event.Request // stated as a recording has it, or nil if not converted yet
+	on     *server.Conn
+	header wire.Header
+	link   driver.Link // the connection's name in the trace
+	has    position    // the end of the sender's log
+
+	// The cluster id and the keys that the request names. The core does not record those, so the loop adds them to its events.
+	stated   stated
+	recorded *event.Request // the same in a recording's form, or nil until an event needs that
+}
+
+// noteIDs keeps the ids of a request. They seldom change on a connection, so their recorded form is reused.
+func (a *inboundRequest) noteIDs(s stated) {
+	if s != a.stated {
+		a.stated, a.recorded = s, nil
+	}
 }
 
 // Give passes an input that belongs to no connection. It returns false if the node is stopping.
@@ -105,22 +121,21 @@ func (st *stepper) prepareRequest(in *input, now core.Ticks) bool {
 	a.header, a.link = in.header, in.link
 	st.tracing.received = a
 	m := in.Message
-	if m == nil {
-		return true
-	}
-	if s := (stated{in.cluster, m.From, m.To}); s != a.stated {
-		a.stated, a.recorded = s, nil
-	}
-	if st.hasOtherHistory(m) {
+	a.noteIDs(stated{in.cluster, m.From, m.To})
+	if st.hasOtherHistory(m) { // first, so that nothing below takes the sender for a replica of this log
 		st.refuseHistory(m, a)
 		return false
 	}
+
+	// These only observe: whether two processes act as the sender, and where its log ends.
 	st.watchSender(in, now)
-	st.cfg.Driver.Locate(m)
-	st.catchUp.Request(now, in.Conn, m)
-	m.MaxBytes = a.on.ResponseLimit(m.MaxBytes)
-	st.withholdIncomplete(m)
 	a.has = position{m.From.ID, m.Offset, m.LastEpoch, m.HighWatermark}
+
+	// These change the request. The core learns whether its offset is inside a batch, and how many bytes it may send.
+	st.cfg.Driver.Locate(m)
+	st.catchUp.Request(now, in.Conn, m) // lowers the limit if large responses get lost, and notes which records must stay
+	m.MaxBytes = a.on.ResponseLimit(m.MaxBytes)
+	st.withholdIncomplete(m) // may lower it to 0
 	return true
 }
 
@@ -130,7 +145,7 @@ func (st *stepper) prepareOutcome(in *input, now core.Ticks) error {
 		return err
 	}
 	isResponse := in.Kind == core.InputResponse
-	if isResponse {
+	if isResponse { // as for a request
 		st.watchSender(in, now)
 		st.cfg.Driver.Locate(in.Message)
 		if in.Message.Error == core.None && in.from.Peer == st.replica.State().Leader {
