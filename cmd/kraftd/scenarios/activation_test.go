@@ -41,6 +41,15 @@ var _ = add(10, "case 3, static, three nodes: one transaction, published when it
 	}
 })
 
+var _ = add(13, "case 1: without a zero checkpoint, bootstrap.checkpoint is used", func(t *testing.T) {
+	q := newQuorum(t, 1, "A", nil)
+	p := q.places[0]
+	p.legacy(mv(20), setting("a", "1"))
+	require.NoFileExists(t, p.path(zeroName))
+	q.start()
+	p.has(fresh(inTransaction(mv(20), setting("a", "1"))...))
+})
+
 var _ = add(15, "case 4: the zero checkpoint is used, and one warning names both files", func(t *testing.T) {
 	q := newQuorum(t, 1, "A", [][]byte{mv(21)})
 	p := q.places[0]
