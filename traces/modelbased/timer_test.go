@@ -16,6 +16,7 @@ import (
 //
 // The specification has no failover. One rule allows for that: a replica without a working leader may choose another length for
 // its timer. It may shorten it in any step, and a restart may be short, or add up to half an election timeout.
+// Otherwise it may postpone a short timer only when it answers a pre-vote, to give way to its sender.
 //
 // A timer is of no use unless the core also asks its driver to be woken by then.
 
@@ -27,14 +28,17 @@ type timer struct {
 	which    int // the timer that has that deadline
 	fields   [numTimers]core.Ticks
 	// isReset is set if the specification has restarted the timer since then, and resetBy is the last action that did.
-	isReset  bool
-	resetBy  kraft.ActionID
-	wake     core.Ticks // of the core's last step
-	fetchers kraft.Set  // the voters that have counted for check-quorum since the last restart
+	isReset bool
+	resetBy kraft.ActionID
+	// mayGiveWay is set if the replica has answered a pre-vote since then.
+	mayGiveWay bool
+	wake       core.Ticks // of the core's last step
+	fetchers   kraft.Set  // the voters that have counted for check-quorum since the last restart
 }
 
 // apply notes the effect of the action that ctx has just taken.
 func (t *timer) apply(ctx *kraft.Ctx, a kraft.ActionID, r *kraft.Replica, m *kraft.Msg) {
+	t.mayGiveWay = t.mayGiveWay || a == kraft.ActionHandleVoteRequest && m.PreVote
 	switch ctx.Timer {
 	case kraft.TimerReset:
 		t.restart(a)
@@ -102,7 +106,7 @@ func (c *cluster) compareTimer(n *member) error {
 	isRestarted := t.isReset && *n.timerField(which) != t.fields[which] && left >= least
 	mayChoose := !c.hasWorkingLeader(r)
 	beginsBackoff := which == backoffTimer && t.which != backoffTimer // the specification has no separate timer for it
-	isShortened := left <= least*shortPercent/100 && (t.isReset || beginsBackoff || deadline <= t.deadline)
+	isShortened := left <= least*shortPercent/100 && (t.isReset || beginsBackoff || t.mayGiveWay || deadline <= t.deadline)
 	switch {
 	case deadline == core.Never && !c.needsTimer(r):
 	case deadline != core.Never && deadline == t.deadline && !t.isReset:
@@ -123,7 +127,7 @@ func (c *cluster) compareTimer(n *member) error {
 	}
 	n.ageTimer()
 	t.deadline, t.which = n.deadline(), which
-	t.isReset = false
+	t.isReset, t.mayGiveWay = false, false
 	for which := range t.fields {
 		t.fields[which] = *n.timerField(which)
 	}
