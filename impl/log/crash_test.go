@@ -256,7 +256,7 @@ func TestEveryFlush(t *testing.T) {
 	testlevel.Require(t, testlevel.Merge)
 	skipSlowRace(t)
 	crashtest.Flushes(t, crashCases(false), map[string]string{
-		"syncdir fs.renameDurably < fs.WriteFile < log.(*Log).openMetadata < log.(*Log).open":           "the directory is flushed again before Open returns",
+		"syncdir fs.renameDurably < fs.WriteFile < log.(*Log).openMetadata < log.(*Log).restore":        "the directory is flushed again before Open returns",
 		"syncdir fs.renameDurably < fs.WriteFile < log.(*Log).writeDerived < log.(*Log).finishReset #1": "of leader-epoch-checkpoint: the recovery point follows, and flushes the directory too",
 		"syncdir quorumstate.(*Store).Load": "the log, opened before, has flushed the directory; see impl/quorumstate",
 	})

@@ -41,7 +41,7 @@ func prepare(m *testing.M) int {
 const last = 50
 
 // unused lists the numbers without a scenario. tracegen sim -programs starts enumerates those cases.
-var unused = []int{12, 13, 18, 20, 21}
+var unused = []int{12, 18, 20, 21}
 
 // scenario is one numbered acceptance scenario.
 type scenario struct {

@@ -121,6 +121,9 @@ func (st *stepper) prepareRequest(in *input, now core.Ticks) bool {
 	a.header, a.link = in.header, in.link
 	st.tracing.received = a
 	m := in.Message
+	if m == nil { // a caller's mistake: the core panics, and guarded turns that into a stop with the reason
+		return true
+	}
 	a.noteIDs(stated{in.cluster, m.From, m.To})
 	if st.hasOtherHistory(m) { // first, so that nothing below takes the sender for a replica of this log
 		st.refuseHistory(m, a)
