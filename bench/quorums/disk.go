@@ -7,7 +7,7 @@ import (
 	"github.com/quorate/quorate/bench/internal/workload"
 )
 
-// disk is the log file of the floor and of the etcd/raft node. It is preallocated with zeros and wraps around when
+// disk is the log file of the baseline and of the etcd/raft node. It is preallocated with zeros and wraps around when
 // full, so a flush never has to write file metadata.
 type disk struct {
 	file   *os.File

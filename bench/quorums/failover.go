@@ -32,7 +32,7 @@ const (
 // failovers prints the longest time without a commit after each fault. Every measurement has new processes.
 func (o *options) failovers(out io.Writer) error {
 	names := slices.DeleteFunc(slices.Clone(o.names), func(name string) bool {
-		hasFixedLeader := strings.HasPrefix(name, "floor")
+		hasFixedLeader := strings.HasPrefix(name, "baseline")
 		return hasFixedLeader || !systemOf(name).supports(o.workloads[0])
 	})
 	for _, fault := range o.faults {

@@ -31,7 +31,7 @@ func repeated[T any](t *testing.T, measure func() (T, error)) T {
 	}
 }
 
-// Every quorum commits, and all except the floor elect a new leader after the leader is killed.
+// Every quorum commits, and all except the baseline elect a new leader after the leader is killed.
 func TestQuorums(t *testing.T) {
 	for _, q := range quorums {
 		t.Run(q.name, func(t *testing.T) {
@@ -51,7 +51,7 @@ func TestQuorums(t *testing.T) {
 			require.Positive(t, r.Commits)
 			require.Positive(t, r.CPU)
 			require.GreaterOrEqual(t, r.P50, float64(w.Flush.Microseconds()), "a commit waits for a flush")
-			if q.name == "floor" {
+			if q.name == "baseline" {
 				return
 			}
 			took, err := started.failover(syscall.SIGKILL)
@@ -136,8 +136,10 @@ func TestChoose(t *testing.T) {
 	require.NoError(t, o.choose("", "1,16"))
 	require.Len(t, o.workloads, 2)
 	require.Equal(t, 16, o.workloads[1].Clients)
-	require.Equal(t, []string{"quorate", "etcd", "hashicorp", "floor"}, o.names)
-	require.ErrorContains(t, o.choose("zookeeper", "1"), `unknown quorum "zookeeper"; known: quorate, quorate-plain, etcd, etcd-sync, hashicorp, floor`)
+	require.Equal(t, []string{"quorate", "etcd", "hashicorp", "baseline"}, o.names)
+	require.NoError(t, o.choose("etcd,floor", "1"))
+	require.Equal(t, []string{"etcd", "baseline"}, o.names)
+	require.ErrorContains(t, o.choose("zookeeper", "1"), `unknown quorum "zookeeper"; known: quorate, quorate-plain, etcd, etcd-sync, hashicorp, baseline`)
 	require.ErrorContains(t, (&options{pattern: "writer=1"}).choose("", ""), `no workload matches "writer=1"`)
 	require.ErrorContains(t, o.choose("", "0"), `number of writers "0"`)
 	require.Equal(t, 2.5, median([]float64{4, 1, 3, 2}, func(v float64) float64 { return v }))

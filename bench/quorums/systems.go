@@ -50,7 +50,7 @@ var quorums = []system{
 	{etcd, startEtcdAsync, slowDisk | stateMachine},
 	{etcdSync, startEtcdSync, slowDisk | stateMachine},
 	{"hashicorp", startHashicorp, 0},
-	{"floor", startFloor, slowDisk},
+	{"baseline", startBaseline, slowDisk},
 	{embedded, startReplicated, slowDisk | observers | stateMachine | service | futures},
 	{again, startReplicated, slowDisk | observers | stateMachine | service | futures},
 }

@@ -13,34 +13,34 @@ import (
 	"time"
 )
 
-// floor does the minimum work of a log replicated on three disks: no election, no epochs, no checksums. Node 1
+// baselineLog does the minimum work of a log replicated on three disks: no election, no epochs, no checksums. Node 1
 // always leads. As in KRaft, a follower has one pending request: it fetches from an offset, which acknowledges that
 // all earlier data is on its disk.
-type floor struct {
+type baselineLog struct {
 	mu      sync.Mutex
 	more    sync.Cond
 	log     []byte        // values; mu guards this and the following fields
 	start   int64         // offset of the first byte of log; all nodes have the earlier data
 	flushed []int64       // durable end offset of each node, or -1 if unknown
-	waiting []floorWriter // ascending
+	waiting []baselineWriter // ascending
 }
 
-type floorWriter struct {
+type baselineWriter struct {
 	end  int64
 	done chan struct{}
 }
 
-// floorKept is the maximum number of fully replicated bytes to keep in memory.
-const floorKept = 8 << 20
+// baselineKept is the maximum number of fully replicated bytes to keep in memory.
+const baselineKept = 8 << 20
 
-var floorDone = sync.Pool{New: func() any { return make(chan struct{}, 1) }}
+var baselineDone = sync.Pool{New: func() any { return make(chan struct{}, 1) }}
 
-func startFloor(c config) (node, error) {
+func startBaseline(c config) (node, error) {
 	d, err := newDisk(c)
 	if err != nil {
 		return nil, err
 	}
-	n := &floor{flushed: slices.Repeat([]int64{-1}, len(c.Addrs))}
+	n := &baselineLog{flushed: slices.Repeat([]int64{-1}, len(c.Addrs))}
 	n.flushed[0] = 0
 	n.more.L = &n.mu
 	if c.ID != 1 {
@@ -77,14 +77,14 @@ func exit(err error) {
 	os.Exit(1)
 }
 
-func (n *floor) Leads() bool {
+func (n *baselineLog) Leads() bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return slices.Min(n.flushed) >= 0
 }
 
-func (n *floor) Write(_ context.Context, value []byte) error {
-	w := floorWriter{done: floorDone.Get().(chan struct{})}
+func (n *baselineLog) Write(_ context.Context, value []byte) error {
+	w := baselineWriter{done: baselineDone.Get().(chan struct{})}
 	n.mu.Lock()
 	n.log = append(n.log, value...)
 	w.end = n.start + int64(len(n.log))
@@ -92,12 +92,12 @@ func (n *floor) Write(_ context.Context, value []byte) error {
 	n.more.Broadcast()
 	n.mu.Unlock()
 	<-w.done
-	floorDone.Put(w.done)
+	baselineDone.Put(w.done)
 	return nil
 }
 
 // after waits until the log has bytes after an offset and returns them. The bytes are never modified.
-func (n *floor) after(at int64) []byte {
+func (n *baselineLog) after(at int64) []byte {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for n.start+int64(len(n.log)) <= at {
@@ -107,7 +107,7 @@ func (n *floor) after(at int64) []byte {
 }
 
 // recordFlushed records a node's durable end offset. Data on a majority is committed.
-func (n *floor) recordFlushed(node int, end int64) {
+func (n *baselineLog) recordFlushed(node int, end int64) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.flushed[node] = end
@@ -118,12 +118,12 @@ func (n *floor) recordFlushed(node int, end int64) {
 		n.waiting[done].done <- struct{}{}
 	}
 	n.waiting = n.waiting[:copy(n.waiting, n.waiting[done:])]
-	if all := ends[0] - n.start; all > floorKept {
-		n.log, n.start = append(make([]byte, 0, 2*floorKept), n.log[all:]...), ends[0]
+	if all := ends[0] - n.start; all > baselineKept {
+		n.log, n.start = append(make([]byte, 0, 2*baselineKept), n.log[all:]...), ends[0]
 	}
 }
 
-func (n *floor) flush(d *disk) error {
+func (n *baselineLog) flush(d *disk) error {
 	for at := int64(0); ; {
 		b := n.after(at)
 		if err := d.append(b); err != nil {
@@ -135,7 +135,7 @@ func (n *floor) flush(d *disk) error {
 }
 
 // serve answers a follower.
-func (n *floor) serve(node int, conn net.Conn) error {
+func (n *baselineLog) serve(node int, conn net.Conn) error {
 	var at [8]byte
 	var out []byte
 	for {
