@@ -71,6 +71,7 @@ deep-nodes:: ; CGO_ENABLED=1 TESTLEVEL=merge $(MAKE) race TESTFLAGS='-short=fals
 deep-nodes:: ; $(MAKE) soak $(call size,,SOAK=4)
 deep-nodes:: ; $(MAKE) $(DRY) chaos CHAOS=$(DEEPCHAOS)
 deep-nodes:: ; $(MAKE) $(DRY) upgrade
+deep-nodes:: ; $(MAKE) $(DRY) upgrade RELEASED=c06fe51c UPGRADE=out/upgrade-0.9
 deep-nodes:: ; $(MAKE) $(DRY) upgrade RELEASED=5f580b04 UPGRADE=out/upgrade-0.8
 deep-nodes:: ; $(MAKE) $(DRY) upgrade RELEASED=b2690de0 UPGRADE=out/upgrade-0.7
 deep-nodes:: ; $(MAKE) $(DRY) upgrade RELEASED=f2d244ae UPGRADE=out/upgrade-0.6

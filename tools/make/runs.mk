@@ -33,7 +33,7 @@ chaos: build ## Inject kills, pauses, network faults and full disks for CHAOS se
 	bin/quorate trace check -hidden 0 out/chaos
 	bin/quorate history check out/chaos
 
-RELEASED ?= c06fe51c
+RELEASED ?= edb90fb4
 UPGRADE := out/upgrade
 # The first two releases have no impl/replicated.
 upgrade: build ## Switch three nodes under load between the release (RELEASED) and this version, and validate the run
