@@ -43,7 +43,7 @@ func TestCommandsOfTheManual(t *testing.T) {
 	for _, name := range []string{"README.md", "CONTRIBUTING.md", "docs", "kafka", "traces"} {
 		require.NoError(t, os.Symlink(filepath.Join(root, name), name))
 	}
-	var pages []string
+	pages := []string{filepath.Join(root, "spec/kafkasql/README.md")}
 	for _, glob := range []string{"*.md", "*/*.md", "*/*/*.md"} {
 		found, err := filepath.Glob(glob)
 		require.NoError(t, err)

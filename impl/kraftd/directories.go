@@ -130,7 +130,7 @@ func logWithoutID(c *config.Config, dir metaprops.Dir) error {
 			problem, c.NodeID, metaprops.FileName, setAside)
 	}
 	return fmt.Errorf("%s. If kraftd quorum describe -status lists node %d with directory id %s as a voter, run %s, which keeps the log. "+
-		"Otherwise %s. If the quorum has no leader to ask, see docs/formatting.md",
+		"Otherwise %s. If the quorum has no leader to ask, see docs/upgrade.md#a-log-without-a-cluster-id",
 		problem, c.NodeID, dir.Directory, formatCommand(c), setAside)
 }
 

@@ -126,7 +126,7 @@ func handleLogWithoutID(fsys fs.FS, o format.Options, warn func(string)) error {
 		return nil
 	case o.Controller:
 		warn(dir + " keeps a metadata log that may be another cluster's. Unless the quorum lists this directory as a voter, " +
-			"move everything in it elsewhere, and format it again (docs/formatting.md)")
+			"move everything in it elsewhere, and format it again (docs/upgrade.md#a-log-without-a-cluster-id)")
 		return nil
 	}
 	warn("deleting the metadata log in " + dir + ", which may be another cluster's")

@@ -48,11 +48,13 @@ func (l *localReads) noteRefill(s node.State) {
 
 // QueryStale answers a query from this node's machine, even without a leader. The answer may be arbitrarily stale,
 // but includes every command whose result this node has returned. After a restart it includes the commands that the node
-// had stored as committed. After a crash, that may lack those of the last second.
+// had stored as committed. After a crash, that may lack those of the last second, until a leader reports them as committed.
+// It may lack more if damage has destroyed the node's vote or its file "committed".
 //
 // It waits for no other node, but up to a fetch timeout for a machine that is busy or replays the log. Then it
 // fails with ErrBusy. If damage has cost a restarted node records, it also fails until the node has fetched them, and
-// has learned that they are committed. If the node restarts between those two steps, or crashes within a second after
+// has learned that they are committed. That may need a majority, and the node may also wait for later records that it
+// fetched together with its own. If the node restarts between those two steps, or crashes within a second after
 // them, its answers may lack those records until a leader reports them as committed.
 //
 // It fails with ErrStopped while [Node.Close] waits for queries, but calls the machine again afterwards. So

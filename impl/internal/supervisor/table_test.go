@@ -87,12 +87,13 @@ func TestStartTable(t *testing.T) {
 func readStartTable(t *testing.T) map[string][]string {
 	page, err := os.ReadFile("../../../docs/repair.md")
 	require.NoError(t, err)
-	_, table, _ := strings.Cut(string(page), "| embedded | what to do |\n")
-	table, _, _ = strings.Cut(table, "\n\n")
 	rows := map[string][]string{}
-	for _, line := range strings.Split(table, "\n")[1:] {
-		cells := strings.Split(strings.TrimPrefix(line, "| "), " | ")
-		rows[cells[0]] = cells[1:]
+	for _, rest := range strings.Split(string(page), "| embedded | what to do |\n")[1:] { // the unsafe cases, and the others
+		table, _, _ := strings.Cut(rest, "\n\n")
+		for _, line := range strings.Split(table, "\n")[1:] {
+			cells := strings.Split(strings.TrimPrefix(line, "| "), " | ")
+			rows[cells[0]] = cells[1:]
+		}
 	}
 	return rows
 }

@@ -91,6 +91,9 @@ func (t *table) addGraphs() {
 		}
 		t.add(row+"-after-power-loss", atLeader(parseGraph("AB,CA,DA").fault(filter), withoutPower), mustRecover)
 	}
+	// Here two such voters can win in turn. In rare runs that exceeds the promise, so only the stored bounds apply.
+	t.add("embedded/5/near/two-unfit-leaders-in-turn", atLeader(parseGraph("LC,AD,BL,BD,CL,CD,DL,DA").fault(simhost.Drop)),
+		mustRecover, func(s *Scenario) { delete(s.Limits, Recovery) })
 }
 
 // addElections adds the scenarios that a quick election makes worse, or would with a simpler rule. Both programs have the same core.

@@ -24,13 +24,13 @@ $0 == "Overview" {
 
 shown && /^subject  / {
 	in_table = has_table = 1
-	print $0 " situations"
+	printf "%s %10s\n", $0, "goals"
 	next
 }
 
 in_table && $0 == "" {
 	in_table = 0
-	print "\n" situations()
+	print "\n" explain_goals()
 	next
 }
 
@@ -53,7 +53,7 @@ END {
 		exit 1
 	}
 	print "The full report, with all guarantees, bounds and assumptions, is in " ARGV[2] "."
-	printf "\nGoals that the implementation reached:%s.\n%s", goals, situations() >>ARGV[2]
+	printf "\nGoals that the implementation reached:%s.\n%s", goals, explain_goals() >>ARGV[2]
 	print "Not covered: larger models (make check-deep), the proof (make prove), more runs (make simulate trace)," >>ARGV[2]
 	print "  and docs/architecture.md, \"What is not here\"." >>ARGV[2]
 }
@@ -68,8 +68,8 @@ function score(subject,    text) {
 	return text
 }
 
-function situations(    text) {
-	text = "Situations are cases that the specification names, and that two tests led the real code into."
+function explain_goals(    text) {
+	text = "Goals are cases that the specification names, and that two tests led the real code into."
 	if (impossible != "")
 		text = text " No correct code reaches " impossible ", so those are not counted."
 	if (missed != "")

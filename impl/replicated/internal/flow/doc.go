@@ -21,6 +21,8 @@
 //
 // Package replicated applies the last two in overload.go. It also refuses submissions that would wait for more than half of their
 // time (submit.go), holds commands back at a follower whose log lags (loglag.go), and spaces a follower's calls (pacer.go).
+// Submissions travel one batch at a time, which keeps their order (stream.go). The machine is idle while the next batch travels, so
+// one distant node cannot use all of its capacity.
 //
 // # Example
 //
