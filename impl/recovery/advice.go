@@ -22,6 +22,11 @@ func (p *planner) advise(voters []int32) {
 	if i := slices.IndexFunc(p.replicas, func(o *replica) bool { return p.rewound(p.chosen, o) }); i >= 0 && p.Use == "" {
 		p.Warnings = append(p.Warnings, fmt.Sprintf("The chosen log was written after its disk had been emptied or restored. To continue from the original log instead, pass %s to -use.", p.replicas[i].dir))
 	}
+	for _, tail := range p.replacedTails() {
+		p.dropsTail = true
+		p.Warnings = append(p.Warnings, fmt.Sprintf("The chosen log has replaced offsets %d to %d of %s. They were never committed, unless a voter "+
+			"has returned to an older copy of its disk. In that case, pass that directory to -use.", tail.From, tail.To, tail.Copy))
+	}
 	gone := "Every old voter that is not recovered"
 	if ids := slices.DeleteFunc(slices.Clone(old), func(id int32) bool { return slices.Contains(voters, id) }); len(ids) > 0 {
 		gone += " (" + list(ids) + ")"
@@ -112,7 +117,7 @@ func (p *Plan) String() string {
 	}
 	section(&b, "Plan", "-", p.Changes)
 	section(&b, "This plan loses", "-", p.Losses)
-	if p.Action == Rebuild && len(p.Losses) == 0 {
+	if p.Action == Rebuild && len(p.Losses) == 0 && !p.dropsTail {
 		b.WriteString("\nThe recovered log has all the metadata that these copies have.\n")
 	}
 	section(&b, "Messages after these steps", "-", p.Leaders)

@@ -156,6 +156,15 @@ func TestLockedCopies(t *testing.T) {
 	o.From = o.From[:1] // no majority, like a broker
 	_, err = Apply(node.Config{ID: 1, Dir: path.Join(root, "n1")}, o)
 	require.ErrorIs(t, err, ErrRunning)
+
+	// The recovery's own lock is no sign of a running node.
+	cfg := node.Config{ID: 1, Dir: path.Join(root, "n1")}
+	_, err = Apply(cfg, Options{Voters: voters(1)})
+	require.NoError(t, err)
+	kept := path.Join(cfg.Dir, metadata.LogDir+".original1-stray")
+	plan, err := Apply(cfg, Options{Voters: voters(1), From: []string{kept}, Use: kept})
+	require.NoError(t, err)
+	require.Equal(t, kept, plan.Chosen)
 }
 
 func TestUndoNamesWhatIsLost(t *testing.T) {

@@ -64,8 +64,8 @@ func recordOf(word string) []byte {
 
 // write makes the directory of a stopped node from a script. "e2" opens epoch 2 and "E2" does so with
 // the dynamic voters 1, 2 and 3. "!" marks all records so far as committed, "s" takes a snapshot, and
-// "S" also starts the log there. "|" rolls the segment, and "q3" enters epoch 3 without a record. Other words are
-// records (recordOf).
+// "S" also starts the log there. "|" rolls the segment, and "q3" enters epoch 3 without a record. "o" makes node 1 the
+// only voter of the following epochs. Other words are records (recordOf).
 func write(t testing.TB, d *fs.Double, dir string, id int32, script string) {
 	logDir := path.Join(dir, metadata.LogDir)
 	require.NoError(t, fs.MkdirAll(d, dir))
@@ -96,6 +96,8 @@ func write(t testing.TB, d *fs.Double, dir string, id int32, script string) {
 			_, err = l.AppendLeaderChange(epoch, 1+epoch%3, format.Voters, []int32{1, 2}, time, more...)
 		case '!':
 			err = driver.WriteCommitted(d, logDir, l.EndOffset())
+		case 'o':
+			format.Voters = []int32{1}
 		case 'q':
 			fmt.Sscanf(word[1:], "%d", &epoch)
 		case '|':

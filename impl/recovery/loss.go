@@ -80,10 +80,12 @@ func (c *comparison) losses(kept *replica) (losses []Loss) {
 		}
 	}
 	for _, r := range c.replicas {
-		if own := r.history; !h.contains(own.end()) {
-			loss := Loss{Copy: r.dir, From: h.shared(own), To: own.end().end, Committed: !h.contains(r.committedEnd())}
-			if (loss.Committed || loss.From >= committed || h.reusesEpoch(own)) && loss.describe(kept, r) {
-				losses = append(losses, loss)
+		if !h.contains(r.history.end()) {
+			tail := r.tailBeyond(h)
+			// A commit rules out the records that it has replaced, unless a disk has gone back.
+			diskWentBack := h.reusesEpoch(r.history) || r.isOnlyVoter()
+			if (tail.Committed || tail.From >= committed || diskWentBack) && tail.describe(kept, r) {
+				losses = append(losses, tail)
 			}
 		}
 		if end := h.endFor(r); !r.history.end().covers(r.claimed) && !end.covers(r.claimed) {
@@ -95,6 +97,29 @@ func (c *comparison) losses(kept *replica) (losses []Loss) {
 		}
 	}
 	return append(losses, c.lostPartitions(kept)...)
+}
+
+// tailBeyond returns the records of the copy that a history lacks.
+func (r *replica) tailBeyond(h *history) Loss {
+	return Loss{Copy: r.dir, From: h.shared(r.history), To: r.history.end().end, Committed: !h.contains(r.committedEnd())}
+}
+
+// isOnlyVoter reports whether the copy's node commits alone. No leader replaces its records, whatever it has stored as committed.
+func (r *replica) isOnlyVoter() bool {
+	return slices.Equal(r.history.voterIDs(), []int32{r.meta.NodeID})
+}
+
+// replacedTails returns the changes that the plan drops without listing them as losses, since a commit has replaced them.
+func (p *planner) replacedTails() (tails []Loss) {
+	h := p.chosen.history
+	for _, r := range p.replicas {
+		tail := r.tailBeyond(h)
+		isListed := slices.ContainsFunc(p.Losses, func(l Loss) bool { return l.Copy == tail.Copy && l.From == tail.From })
+		if !h.contains(r.history.end()) && !isListed && tail.describe(p.chosen, r) {
+			tails = append(tails, tail)
+		}
+	}
+	return tails
 }
 
 // describe fills in the changes that theirs has and kept lacks, and reports whether anything is lost.

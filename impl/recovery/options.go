@@ -83,4 +83,6 @@ type Plan struct {
 	Changes  []string `json:"changes,omitempty"`
 	Warnings []string `json:"warnings,omitempty"`
 	Steps    []string `json:"steps,omitempty"`
+
+	dropsTail bool // a warning names records that the result lacks, but that count as no loss
 }

@@ -81,6 +81,25 @@ func TestChoice(t *testing.T) {
 	}
 }
 
+// A node has restarted on an older copy of its directory, and has committed other records. The newer copy had stored no commit yet.
+func TestTailThatAnOlderCopyHasReplaced(t *testing.T) {
+	apply := func(prefix string) (*Plan, error) {
+		d := cluster(t, prefix+"e1 v21 e2 +d !")
+		write(t, d, "newer", 1, prefix+"e1 v21 +a +b")
+		return Apply(configOf(d, 1, 1), Options{From: []string{"newer"}, Voters: voters(1)})
+	}
+
+	plan, err := apply("o ")
+	require.ErrorIs(t, err, ErrLoss, "an only voter has committed all that it has flushed")
+	require.Equal(t, []Loss{{Copy: "newer", From: 2, To: 4, Changes: []string{"topic a", "topic b"}}}, plan.Losses)
+	require.NotContains(t, plan.String(), "has replaced offsets")
+
+	plan, err = apply("")
+	require.NoError(t, err, "one of three voters may have had an uncommitted tail")
+	require.Contains(t, plan.String(), "has replaced offsets 2 to 4 of newer")
+	require.NotContains(t, plan.String(), "has all the metadata")
+}
+
 func TestRefusals(t *testing.T) {
 	static, dynamic := "e1 v21 c1 c5 b7 B8", "E1 v21"
 	for want, c := range map[string]struct {

@@ -5,10 +5,13 @@ import (
 	"fmt"
 	"maps"
 	"net"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
+
+	"github.com/quorate/quorate/impl/metadata"
 )
 
 // ErrRunning is returned if a plan would start a second quorum beside one that is running.
@@ -66,7 +69,7 @@ func (p *planner) checkRunning() error {
 	var evidence []string
 	running, unnamed, leader := map[int32]bool{}, 0, false
 	for _, r := range p.replicas[1:] {
-		if dir := r.dataDir(); dir != "" && p.node.System().InUse(dir) {
+		if dir := r.dataDir(); dir != "" && !p.isOwnKeptLog(r) && p.node.System().InUse(dir) {
 			running[r.meta.NodeID], evidence = true, append(evidence, "a process has locked "+dir)
 		}
 	}
@@ -111,6 +114,12 @@ func (p *planner) checkRunning() error {
 		p.Warnings = append(p.Warnings, fmt.Sprintf("The copies do not have the addresses of the old voters %s. Check that they are stopped, or pass their addresses to -bootstrap-controller.", list(unasked)))
 	}
 	return nil
+}
+
+// isOwnKeptLog reports whether a copy is a log that was set aside in this node's directory. The lock there is the recovery's own.
+func (p *planner) isOwnKeptLog(r *replica) bool {
+	isSetAside := r.logDir == r.dir && path.Base(r.dir) != metadata.LogDir
+	return isSetAside && r.meta.NodeID == p.own.meta.NodeID && r.meta.Directory == p.own.meta.Directory
 }
 
 // formerVoters returns the old voters or, if a static quorum's log does not record them, the registered controllers.
