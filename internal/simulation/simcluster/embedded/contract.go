@@ -9,7 +9,7 @@ import (
 
 // This file checks the contract in the comment of [replicated.StateMachine], and those of the interfaces that extend it:
 //
-//   - Only queries overlap, with each other. Those of a ConcurrentMachine also overlap with commands.
+//   - Only queries overlap, with each other. Those of a ConcurrentMachine also overlap with commands, and with Result.
 //   - Each function that Snapshot returns is called exactly once, since nothing else can release its view.
 //   - Once Close has returned nil, no method runs, except for the query of a QueryStale.
 //   - The node leaves the bytes of a command alone, so that the machine may keep them.
@@ -60,11 +60,16 @@ func (m *machine) breaks(format string, args ...any) {
 // The methods that execute commands share a name, since the same rules hold for all.
 const applying, querying, writing = "Apply", "Query", "the function that Snapshot returned"
 
+// replaying stands for a command that a DiskMachine has executed before a restart.
+const replaying = "Result"
+
+func isCommand(method string) bool { return method == applying || method == replaying }
+
 // enter notes that the node calls a method. Call leave when that returns. Both take the cluster's lock.
 func (m *machine) enter(method string) (leave func()) {
 	isQuery := method == querying
 	m.e.c.Locked(func() {
-		mayOverlap := m.e.Concurrent && (method == applying || isQuery && m.running == applying)
+		mayOverlap := m.e.Concurrent && (isCommand(method) || isQuery && isCommand(m.running))
 		switch {
 		case m.isClosed && !(isQuery && m.staleCalls > 0):
 			m.outlivesClose(method)

@@ -146,6 +146,16 @@ func TestOnlyCommandsRunBesideConcurrentQueries(t *testing.T) {
 	}), "calls QueriesRunBesideApply")
 }
 
+func TestResultRunsBesideConcurrentQueriesOnly(t *testing.T) {
+	failure := func(isConcurrent bool) string {
+		return failureOf(&Program{Workload: Checksums(InBatches), Settings: Settings{Concurrent: isConcurrent}}, func(c caller) {
+			during(c.slowQuery, func() { _, _ = c.forNode().(replicated.DiskMachine).Result(1) }) // no result is stored
+		})
+	}
+	assert.Empty(t, failure(true))
+	assert.Contains(t, failure(false), "calls Result while Query runs")
+}
+
 func TestWritesOfADatabaseWaitForViews(t *testing.T) {
 	e := &Program{Workload: Checksums(InBatches), transactionTime: time.Millisecond}
 	var took time.Duration

@@ -24,7 +24,7 @@ func (m diskMachine) Index() (index int64, err error) {
 }
 
 func (m diskMachine) Result(index int64) (result []byte, err error) {
-	defer m.enter("Result")()
+	defer m.enter(replaying)()
 	err = m.storage(func() error {
 		result, err = m.db.disk.Result(index)
 		result = slices.Clone(result)
