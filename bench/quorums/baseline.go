@@ -19,9 +19,9 @@ import (
 type baselineLog struct {
 	mu      sync.Mutex
 	more    sync.Cond
-	log     []byte        // values; mu guards this and the following fields
-	start   int64         // offset of the first byte of log; all nodes have the earlier data
-	flushed []int64       // durable end offset of each node, or -1 if unknown
+	log     []byte           // values; mu guards this and the following fields
+	start   int64            // offset of the first byte of log; all nodes have the earlier data
+	flushed []int64          // durable end offset of each node, or -1 if unknown
 	waiting []baselineWriter // ascending
 }
 
