@@ -50,7 +50,7 @@ func (c *Cluster) keepProbing(d time.Duration) {
 // startNeighbour starts the only node of another cluster, at the address that was given up last. It runs until the end.
 func (c *Cluster) startNeighbour(id int) {
 	neighbour := Node{Name: c.newName()}
-	p := c.Start(c.World.NewComputer(neighbour.Name))
+	p := c.Start(c.World.NewComputerInPool(neighbour.Name))
 	cfg := node.Config{
 		ID: core.ReplicaID(id), ClusterID: "neighbour", Dir: DataDir, Listen: neighbour.Addr(),
 		Voters: []node.Voter{{ID: core.ReplicaID(id), Addr: neighbour.Addr()}},

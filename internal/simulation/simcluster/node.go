@@ -127,7 +127,7 @@ func (c *Cluster) AddUnsupervised(n *Node) *Node {
 	if n.Name == "" {
 		n.Name = c.newName()
 	}
-	n.c, n.Computer = c, c.World.NewComputer(n.Name)
+	n.c, n.Computer = c, c.World.NewComputerInPool(n.Name)
 	n.Computer.SetNetwork(c.Network)
 	c.Nodes = append(c.Nodes, n)
 	return n

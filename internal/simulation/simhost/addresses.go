@@ -6,20 +6,26 @@ import (
 )
 
 // ReuseAddresses makes the network hand out the address that was given up last, as the pools of container networks do. An
-// outdated answer of a name server then leads to another computer, instead of to none.
+// outdated answer of a name server then leads to another computer, instead of to none. This applies to [Computer.Move] and
+// [World.NewComputerInPool].
 func (w *World) ReuseAddresses() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.reusesAddresses = true
 }
 
-// takeAddress returns an address that no computer has.
-func (w *World) takeAddress() netip.Addr {
+// pooledAddress returns an address that no computer has now.
+func (w *World) pooledAddress() netip.Addr {
 	if last := len(w.freeAddresses) - 1; last >= 0 {
 		ip := w.freeAddresses[last]
 		w.freeAddresses = w.freeAddresses[:last]
 		return ip
 	}
+	return w.unusedAddress()
+}
+
+// unusedAddress returns an address that no computer has ever had.
+func (w *World) unusedAddress() netip.Addr {
 	w.lastIP = w.lastIP.Next()
 	return w.lastIP
 }
@@ -39,10 +45,14 @@ func (c *Computer) freeAddress() {
 // Move gives the computer another IP address, and a name that may be its old one. The name resolves to the new address only
 // after a delay, as with a cache.
 func (c *Computer) Move(name string, delay time.Duration) {
+	c.w.mu.Lock()
+	defer c.w.mu.Unlock()
+	c.moveTo(name, c.w.pooledAddress(), delay)
+}
+
+// moveTo is [Computer.Move] to a given address, with the lock held.
+func (c *Computer) moveTo(name string, ip netip.Addr, delay time.Duration) {
 	w := c.w
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	ip := w.takeAddress()
 	c.freeAddress()
 	c.name, c.ip = name, ip
 	w.computers[ip] = c

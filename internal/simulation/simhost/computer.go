@@ -78,12 +78,22 @@ type Computer struct {
 }
 
 // NewComputer adds a computer with an empty disk. It takes the name over if another computer has it.
-func (w *World) NewComputer(name string) *Computer {
+//
+// No computer has had its address before, even after [World.ReuseAddresses]. So it may run a copy of a node, or an earlier
+// cluster with the same ids, which nothing could tell from the node that an outdated name was meant for.
+func (w *World) NewComputer(name string) *Computer { return w.newComputer(name, w.unusedAddress) }
+
+// NewComputerInPool is [World.NewComputer] for one that may get an address that another computer has given up.
+func (w *World) NewComputerInPool(name string) *Computer { return w.newComputer(name, w.pooledAddress) }
+
+func (w *World) newComputer(name string, takeAddress func() netip.Addr) *Computer {
 	c := &Computer{
 		w: w, disk: fs.NewDouble(), routes: map[*Computer]route{},
 		cutUntil: map[*Computer]time.Time{}, listeners: map[uint16]*listener{}, locks: map[string]*Process{},
 	}
-	c.Move(name, 0)
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	c.moveTo(name, takeAddress(), 0)
 	return c
 }
 
