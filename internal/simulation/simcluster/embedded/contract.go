@@ -4,6 +4,7 @@ import (
 	"hash/crc32"
 	"io"
 	"slices"
+	"sync/atomic"
 	"time"
 )
 
@@ -39,7 +40,8 @@ type contract struct {
 	views      []*view // whose function has not returned
 	kept       []keptCommand
 	// Either is a reason to copy the state of a DiskMachine.
-	hasLed, wasBackedUp bool
+	hasLed      atomic.Bool // set by the node's logger, without the lock
+	wasBackedUp bool
 }
 
 // view is a result of Snapshot.
@@ -159,8 +161,8 @@ func (m *machine) openView(write func(io.Writer) error) func(io.Writer) error {
 	c, v := m.e.c, new(view)
 	m.views = append(m.views, v)
 	c.Go(func() {
-		c.Sleep(c.Unit) // by then, the application has learned that it leads
-		if m.db.disk != nil && !m.hasLed && !m.wasBackedUp && !m.isClosed {
+		c.Sleep(c.Unit) // by then, the node has logged that it leads
+		if m.db.disk != nil && !m.hasLed.Load() && !m.wasBackedUp && !m.isClosed {
 			m.breaks("copies the state of a DiskMachine, although it has neither led nor taken a backup")
 		}
 		for waited := time.Duration(0); !v.isCalled && !m.process.Dead(); c.Sleep(c.Unit) {

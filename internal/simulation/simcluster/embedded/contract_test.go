@@ -156,11 +156,28 @@ func TestResultRunsBesideConcurrentQueriesOnly(t *testing.T) {
 	assert.Contains(t, failure(false), "calls Result while Query runs")
 }
 
+// A node may lead, and send a snapshot, before its application can ask who leads.
+func TestLeadershipDuringOpenIsNoted(t *testing.T) {
+	e := &Program{Workload: Checksums(OnDisk)}
+	assert.Empty(t, failureOf(e, func(c caller) {
+		cfg := e.config(c.node, c.machine)
+		cfg.Bootstrap = true
+		c.process.Run(func() {
+			opened, err := replicated.Open(context.Background(), cfg)
+			if assert.NoError(t, err) {
+				c.view()()
+				time.Sleep(time.Minute)
+				assert.NoError(t, opened.Close())
+			}
+		})
+	}))
+}
+
 func TestWritesOfADatabaseWaitForViews(t *testing.T) {
 	e := &Program{Workload: Checksums(InBatches), transactionTime: time.Millisecond}
 	var took time.Duration
 	assert.Empty(t, failureOf(e, func(c caller) {
-		c.hasLed = true
+		c.hasLed.Store(true)
 		began := time.Now()
 		time.AfterFunc(3*time.Second, c.view())
 		for range 10 * growsEvery {

@@ -60,8 +60,18 @@ func ticks(d time.Duration) core.Ticks { return core.Ticks(d.Milliseconds()) }
 func (e *Program) config(n *simcluster.Node, m *machine) replicated.Config {
 	return replicated.Config{
 		ID: n.ID, Dir: simcluster.DataDir, Addr: n.Addr(), Machine: m.forNode(), SnapshotBytes: e.LogBytes,
-		Logger: slog.New(slog.NewTextHandler(e.c.Output(m.process), nil)),
+		Logger: slog.New(slog.NewTextHandler(e.c.Output(m.process), &slog.HandlerOptions{ReplaceAttr: m.noteLeader(n.ID)})),
 		Tune:   func(cfg *node.Config) { e.tune(cfg, m) },
+	}
+}
+
+// noteLeader watches the node's log for its own leadership. Leaders would miss one that begins before Open has returned.
+func (m *machine) noteLeader(id int) func([]string, slog.Attr) slog.Attr {
+	return func(_ []string, a slog.Attr) slog.Attr {
+		if a.Equal(slog.Int("leader", id)) {
+			m.hasLed.Store(true)
+		}
+		return a
 	}
 }
 
@@ -128,8 +138,7 @@ func (e *Program) main(p *simhost.Process, cfg replicated.Config, r *replica) er
 		r.Node = opened
 		c.Serving(r.member, p)
 	})
-	for leader := range opened.Leaders(running) { // until a signal, or until the node stops
-		c.Locked(func() { r.machine.hasLed = r.machine.hasLed || leader == cfg.ID })
+	for range opened.Leaders(running) { // until a signal, or until the node stops
 	}
 	c.Locked(func() { r.isDrained = e.Drains })
 	if e.livesOn && !p.Dead() {

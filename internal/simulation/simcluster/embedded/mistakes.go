@@ -94,7 +94,8 @@ func (e *Program) expectRefusal(m misuse, cfg replicated.Config) {
 
 func (e *Program) detachedConfig(n *simcluster.Node, p *simhost.Process, db *database) replicated.Config {
 	m := e.newMachine(n, p, db)
-	m.detached, m.hasLed = true, true
+	m.detached = true
+	m.hasLed.Store(true)
 	cfg := e.config(n, m)
 	cfg.Dial = func(context.Context, string, string) (net.Conn, error) { return nil, net.ErrClosed }
 	return cfg

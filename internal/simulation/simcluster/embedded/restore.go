@@ -150,7 +150,8 @@ func (e *Program) restore(n *simcluster.Node, s *source) error {
 	e.c.Must(errors.Join(fs.RemoveAll(disk, simcluster.DataDir), fs.RemoveAll(disk, sourceDir)))
 	e.c.Must(simhost.Copy(disk, sourceDir, s.files, sourceDir))
 	m := e.newMachine(n, nil, e.newDatabase(s.changes...))
-	m.db.outages, m.hasLed = n.Computer.Outages(), true
+	m.db.outages = n.Computer.Outages()
+	m.hasLed.Store(true)
 	err := e.c.Tool(n, func(p *simhost.Process) error {
 		m.process = p
 		cfg := e.config(n, m)
