@@ -53,7 +53,7 @@ func (c *Cluster) KeepsDamage(n *Node) bool {
 func (c *Cluster) damageDisk(r Random, n *Node, how stopping, onlyRecords bool) {
 	disk := n.Computer.Disk()
 	before := files(disk)
-	defer n.noteLostCheckpoint(before)
+	defer n.noteLostLogStart(before)
 	names := slices.DeleteFunc(slices.Sorted(maps.Keys(before)), func(name string) bool { return len(before[name]) == 0 })
 	pattern := Pick(r, "one file", "both copies of the vote", "some files", "many files", "all segments",
 		"the files being written", "the log directory")
@@ -217,16 +217,3 @@ func hasIntactCopy(before, after map[*Node]map[string][]byte) bool {
 	}
 	return true
 }
-
-// noteLostCheckpoint compares a node's snapshots with those before some damage.
-func (n *Node) noteLostCheckpoint(before map[string][]byte) {
-	after := files(n.Computer.Disk())
-	for name, content := range before {
-		if strings.HasSuffix(name, ".checkpoint") && !bytes.Equal(content, after[name]) {
-			n.hasLostCheckpoint = true
-		}
-	}
-}
-
-// HasLostCheckpoint reports whether a trial has damaged or deleted one of the node's snapshots.
-func (n *Node) HasLostCheckpoint() bool { return n.hasLostCheckpoint }

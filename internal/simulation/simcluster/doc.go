@@ -37,8 +37,8 @@
 //     it with new ones.
 //   - survivor-ahead-of-its-log: Open refused a survivor's DiskMachine, and the operator restored another node.
 //   - survivor-without-records: the same, for an observer that had fetched nothing yet.
-//   - damaged-node-takes-older-state: a node whose checkpoint a trial had damaged restored its DiskMachine from a leader
-//     that had applied less.
+//   - damaged-node-takes-older-state: a trial had damaged a node's checkpoint, or the evidence that its log had none, and the
+//     node restored its DiskMachine from a leader that had applied less.
 //   - machine-error: a method of the machine other than Snapshot was made to fail.
 //
 // # A lasting fault

@@ -47,7 +47,7 @@ type Node struct {
 	serves, stops time.Time
 	// damaged is set until the repair of a damaged file must be over, and everDamaged from then on too.
 	damaged, everDamaged bool
-	hasLostCheckpoint    bool
+	hasLostLogStart      bool
 	// hasHadNames is set if the name server worked when the process finished its start.
 	hasHadNames bool
 	// voterAddresses is what its name server has for the voters. lookupsDue counts the looks until it must have seen that.

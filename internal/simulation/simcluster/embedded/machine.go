@@ -344,7 +344,7 @@ func (m *machine) Restore(r io.Reader) error {
 		goesBack := m.db.disk != nil && position < m.db.position && !m.e.ledger.recovering && !m.detached
 		switch {
 		// The sessions of its state are gone. The node's own file alone would let a wrong rewind excuse itself.
-		case goesBack && m.node.HasLostCheckpoint() && m.node.HasFile("results-from"):
+		case goesBack && m.node.HasLostLogStart() && m.node.HasFile("results-from"):
 			m.e.c.Excuse("damaged-node-takes-older-state")
 		case goesBack:
 			m.breaks("takes a DiskMachine back from command %d to %d, instead of resuming", m.db.position, position)

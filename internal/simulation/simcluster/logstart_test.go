@@ -1,0 +1,42 @@
+package simcluster
+
+import (
+	"maps"
+	"path"
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+
+	"github.com/quorate/quorate/impl/log"
+	"github.com/quorate/quorate/impl/snapshot"
+)
+
+func TestWhichDamageLosesTheLogStart(t *testing.T) {
+	segment, point := path.Join(logDir, "00000000000000000000.log"), path.Join(logDir, log.PointFile)
+	committed, checkpoint := path.Join(logDir, "committed"), path.Join(logDir, snapshot.ID{End: 1, Epoch: 1}.FileName())
+	firstBatch := log.AppendDataBatch(nil, 0, 1, [][]byte{{1}}, 0)
+	bothBatches := log.AppendDataBatch(slices.Clone(firstBatch), 1, 1, [][]byte{{2}}, 0)
+	for name, damage := range map[string]struct {
+		hasSnapshot bool
+		file        string
+		left        []byte
+		want        bool
+	}{
+		"a checkpoint":                          {hasSnapshot: true, file: checkpoint, want: true},
+		"the first batch":                       {file: segment, want: true},
+		"the recovery point":                    {file: point, want: true},
+		"a later batch":                         {file: segment, left: firstBatch},
+		"another file":                          {file: committed},
+		"the first batch, beside a snapshot":    {hasSnapshot: true, file: segment},
+		"the recovery point, beside a snapshot": {hasSnapshot: true, file: point},
+	} {
+		before := map[string][]byte{segment: bothBatches, point: []byte("2"), committed: []byte("2")}
+		if damage.hasSnapshot {
+			before[checkpoint] = []byte("state")
+		}
+		after := maps.Clone(before)
+		after[damage.file] = damage.left
+		assert.Equal(t, damage.want, losesLogStart(before, after), name)
+	}
+}
