@@ -100,11 +100,7 @@ func (h *healer) examine(ctx context.Context) error {
 	if err := h.own.scan(); err != nil {
 		return err
 	}
-	for _, v := range h.own.lastVoters() {
-		if v.ID != int32(h.cfg.ID) {
-			h.learn(endpoint(v, h.cfg.ListenerName))
-		}
-	}
+	h.learnVoters(h.own.lastVoters())
 	h.needsZero = h.own.damagedZero && h.own.remaining().lacksBootstrap(h.cfg, h.own.committed)
 	h.own.knowsEnd, h.spans = h.own.knowsEnd && !h.needsZero, spansOf(h.own.runs)
 	return nil

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -305,6 +306,30 @@ func TestRepairWhileRunning(t *testing.T) {
 		require.NotContains(c.t, strings.Join(names, " "), ".damaged", "the damaged files are deleted after a check")
 		c.kill(1)
 		c.requireIntact(1)
+	})
+}
+
+// withoutSnapshots is a counter that cannot save its state before a repair.
+type withoutSnapshots struct{ *counter }
+
+func (withoutSnapshots) Snapshot() (func(io.Writer) error, error) {
+	return nil, errors.New("no snapshot")
+}
+
+// The founder's configuration names no peer, and its lost log had the only record of the other voter.
+func TestRepairAsksTheVotersThatTheRunningNodeKnew(t *testing.T) {
+	joinsFounder := func(c *damageable) {
+		c.tune = func(cfg *replicated.Config) {
+			cfg.Machine, cfg.Join, cfg.Bootstrap = withoutSnapshots{new(counter)}, []string{c.addr(1)}, cfg.ID == 1
+		}
+	}
+	onDamageable(t, 2, joinsFounder, func(c *damageable) {
+		c.add(1, 5)
+		c.remove(1, ".log")
+		time.Sleep(3 * node.DefaultCheckEvery)
+		require.NoError(c.t, c.nodes[1].Err())
+		require.Contains(c.t, c.logs.String(), "cannot save the node's state before a repair")
+		c.requireCurrent(1, 2)
 	})
 }
 

@@ -214,6 +214,9 @@ func (s *Supervisor) attempt(ctx context.Context, previous *node.Node, repaired 
 	if cfg.Repair {
 		options.Trouble = func(text string) { s.impair(node.CauseDamage, text) }
 		options.Restored = func(string) { *repaired = true }
+		if previous != nil {
+			options.KnownVoters, _ = previous.Voters()
+		}
 		cfg.ShortageTimeout = 0 // the supervisor waits for every step of a start alike
 		healed, err := recovery.Heal(ctx, cfg, options)
 		*repaired = *repaired || healed
