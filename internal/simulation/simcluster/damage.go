@@ -170,7 +170,6 @@ func hasFloor(n *Node) bool {
 }
 
 // hasIntactCopy reports whether some disk still has each record of the most up-to-date log, or a snapshot in its place.
-// Where the epoch changes, one disk must have the batches on both sides: nothing else shows that they belong to one log.
 func hasIntactCopy(before, after map[*Node]map[string][]byte) bool {
 	type batch struct {
 		base, end int64
@@ -179,10 +178,8 @@ func hasIntactCopy(before, after map[*Node]map[string][]byte) bool {
 	var last batch
 	var longest []batch
 	intact, from := map[batch]bool{}, int64(0)
-	followsIntact := map[batch]bool{} // some disk has the batch together with the one before it
 	for n, all := range before {
 		var own []batch
-		intactEnd := int64(-1) // of this disk's latest intact batch
 		for _, name := range slices.Sorted(maps.Keys(all)) {
 			was, is := all[name], after[n][name]
 			if id, ok := snapshot.ParseFileName(name); ok {
@@ -195,9 +192,7 @@ func hasIntactCopy(before, after map[*Node]map[string][]byte) bool {
 				b, end := it.Batch(), it.Pos()
 				own = append(own, batch{b.Base, b.End, b.Epoch})
 				if isIntact(b, end, is) {
-					found := own[len(own)-1]
-					intact[found], followsIntact[found] = true, followsIntact[found] || intactEnd == b.Base
-					intactEnd = b.End
+					intact[own[len(own)-1]] = true
 				}
 			}
 		}
@@ -207,20 +202,18 @@ func hasIntactCopy(before, after map[*Node]map[string][]byte) bool {
 			}
 		}
 	}
-	var previous batch
 	for from < last.end {
-		var next batch
+		next := from
 		for b := range intact {
 			replaced := slices.ContainsFunc(longest, func(own batch) bool { return own.base == from && own.end > from && own != b })
 			if b.base == from && !replaced {
-				next = b
+				next = b.end
 			}
 		}
-		changesEpoch := previous != (batch{}) && next.epoch != previous.epoch
-		if next == (batch{}) || changesEpoch && !followsIntact[next] {
+		if next == from {
 			return false
 		}
-		previous, from = next, next.end
+		from = next
 	}
 	return true
 }
