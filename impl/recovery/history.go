@@ -82,7 +82,7 @@ func (r *replica) join(all []*replica) *history {
 
 // extend prepends batches from any copy. Two logs that have the same epoch at an offset agree up
 // to there, so a run may continue in any copy that has its first batch, or one of the same epoch
-// just before it.
+// just before it. Where the epoch changes, a list of epochs may show which one comes before it.
 func extend(run []batch, all []*replica) []batch {
 	for more := true; more; {
 		more = false
@@ -93,13 +93,27 @@ func extend(run []batch, all []*replica) []batch {
 				if i < 0 || other[i].end != first.base {
 					continue
 				}
-				if other[i].epoch == first.epoch || i+1 < len(other) && other[i+1].position == first.position {
+				hasFirst := i+1 < len(other) && other[i+1].position == first.position
+				if other[i].epoch == first.epoch || hasFirst || isListedBefore(all, other[i].epoch, first) {
 					run, more = slices.Concat(other[:i+1], run), true
 				}
 			}
 		}
 	}
 	return run
+}
+
+// isListedBefore reports whether some copy's leader-epoch-checkpoint shows that a batch opens its epoch, right after a record of
+// an earlier one. Each log with that batch then has a record of that epoch there, so the list need not be up to date.
+func isListedBefore(all []*replica, earlier int32, b batch) bool {
+	return slices.ContainsFunc(all, func(r *replica) bool {
+		if r.last == nil { // a part that was cut off has no list
+			return false
+		}
+		epochs := r.last.Marks.Epochs
+		i := slices.Index(epochs, log.EpochStart{Epoch: b.epoch, StartOffset: b.base})
+		return i > 0 && epochs[i-1].Epoch == earlier && epochs[i-1].StartOffset < b.base
+	})
 }
 
 // find returns the index of the batch that holds an offset, or -1.
@@ -121,7 +135,8 @@ func (r *replica) complete(run []batch, all []*replica) *history {
 			i := find(run, at.end-1)
 			within := i >= 0 && run[i].end == at.end && run[i].epoch == at.epoch
 			followsCommit := at.end <= r.committed && at.epoch < run[0].epoch // all logs agree below a commit
-			before := at.end == run[0].base && (at.epoch == run[0].epoch || owner.has(run[0]) || followsCommit)
+			isSameLog := at.epoch == run[0].epoch || owner.has(run[0]) || followsCommit || isListedBefore(all, at.epoch, run[0])
+			before := at.end == run[0].base && isSameLog
 			if within || before {
 				h.snapshots = append(h.snapshots, s)
 			}
