@@ -93,7 +93,7 @@ func (k *Program) moveRecording(n *simcluster.Node) {
 func (k *Program) startOtherCluster(r simcluster.Random) *simhost.Computer {
 	c, traces := k.c, path.Join(simhost.SharedDir, OtherTraceDir)
 	c.Must(fs.MkdirAll(c.World.Shared, traces))
-	computer := c.World.NewComputer(otherHost)
+	computer := c.World.NewComputerInPool(otherHost)
 	n := &simcluster.Node{ID: max(k.leader, 1), Name: otherHost, Computer: computer}
 	s := maps.Clone(k.settings).Controller(n).Quorum(true, n).Record(path.Join(traces, "leader.events"))
 	s["quorate.format"], s[UnstableKey] = config.FormatBootstrap, true
