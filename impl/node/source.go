@@ -49,6 +49,13 @@ func (s source) Report(ctx context.Context) (copies.Report, error) {
 	if state.Snapshot != core.NoSnapshot {
 		report.Snapshots = []snapshot.ID{stored(state.Snapshot)}
 	}
+	if state.Floor != (core.Position{}) { // otherwise the log has all that was set aside
+		names, err := n.fsys.List(n.logDir())
+		if err != nil {
+			return copies.Report{}, err
+		}
+		report.Aside = copies.AsideSegments(names)
+	}
 	return report, nil
 }
 
@@ -63,6 +70,10 @@ func (s source) Batches(_ context.Context, from int64) ([]byte, error) {
 
 func (s source) Chunk(_ context.Context, id snapshot.ID, position int64) ([]byte, error) {
 	return copies.ReadChunk(s.n.fsys, s.n.logDir(), id, position)
+}
+
+func (s source) AsideChunk(_ context.Context, name string, position int64) ([]byte, error) {
+	return copies.ReadAside(s.n.fsys, s.n.logDir(), name, position)
 }
 
 func (s source) Refresh(context.Context) error {

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/copies"
 	"github.com/quorate/quorate/impl/internal/lastrun"
 	"github.com/quorate/quorate/impl/internal/smallfile"
 	"github.com/quorate/quorate/impl/node"
@@ -105,7 +106,7 @@ func (d directory) fill(name string, source io.ReaderAt, from, to int64) {
 	d.edit(d.fsys.Create, name, func(f fs.File) error {
 		if file, ok := source.(fs.File); ok {
 			fs.CopyMode(f, file)
-			source = tolerantFile{file}
+			source = copies.TolerantFile{File: file}
 		}
 		_, err := io.Copy(io.NewOffsetWriter(f, 0), io.NewSectionReader(source, from, to-from))
 		return err

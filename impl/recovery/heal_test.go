@@ -47,7 +47,7 @@ func (f badBlock) ReadAt(b []byte, at int64) (int, error) {
 
 func TestUnreadableBlockIsAHole(t *testing.T) {
 	content, read := bytes.Repeat([]byte{1}, 10_000), make([]byte, 12_000)
-	n, err := tolerantFile{badBlock{content: content}}.ReadAt(read, 100)
+	n, err := copies.TolerantFile{File: badBlock{content: content}}.ReadAt(read, 100)
 	require.ErrorIs(t, err, io.EOF)
 	want := bytes.Clone(content)
 	copy(want[4096:], bytes.Repeat([]byte{0xff}, 4096))

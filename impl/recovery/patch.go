@@ -35,11 +35,15 @@ type peerError struct{ error }
 
 // proven returns the log that the node had, if its own data and what was fetched prove that and its machine can use it.
 func (h *healer) proven() *history {
-	if whole := h.own.proven(append([]*replica{h.own}, h.fetched...)); whole != nil && h.canLoad(whole.latest()) {
+	all := slices.Concat([]*replica{h.own}, h.fetched, h.cutOffParts())
+	if whole := h.own.proven(all); whole != nil && h.canLoad(whole.latest()) {
 		return whole
 	}
 	return nil
 }
+
+// mayPatch reports whether copies of the damaged parts would let the node continue as the replica that it was.
+func (h *healer) mayPatch() bool { return h.own.knowsEnd && h.lostVote == nil }
 
 // patch writes a result of proven.
 func (h *healer) patch(whole *history) error {
@@ -58,7 +62,7 @@ func (h *healer) patch(whole *history) error {
 // fetchMissing fetches what the node lacks, and returns the result of proven. It prefers the node's own snapshot to a peer's.
 // It takes none from the peers if one can lead: after a cut, FetchSnapshot does that while the node runs.
 func (h *healer) fetchMissing(ctx context.Context, s *survey) (whole *history, err error) {
-	if !h.own.knowsEnd || h.lostVote != nil {
+	if !h.mayPatch() {
 		return nil, nil
 	}
 	if n := len(h.own.snapshots); n > 0 {
@@ -108,6 +112,9 @@ func (h *healer) peersCover(s *survey, from int64) bool {
 	all := slices.Clone(h.spans)
 	for _, a := range s.answers {
 		all = append(all, a.Spans...)
+	}
+	for _, part := range h.cutOffParts() {
+		all = append(all, spansOf(part.runs)...)
 	}
 	slices.SortFunc(all, func(a, b copies.Span) int { return cmp.Compare(a.Base, b.Base) })
 	for _, span := range all {
@@ -234,14 +241,18 @@ func (h *healer) downloadBatches(ctx context.Context, a *answer, dir string, wan
 	return nil
 }
 
-// discardFetched deletes the downloads, including those of an earlier process.
+// discardFetched deletes the downloads, including those of an earlier process. It keeps those of h.cutOff.
 func (h *healer) discardFetched() error {
 	for _, r := range h.fetched {
 		r.close()
 	}
 	h.fetched = nil
 	d := directoryOf(h.cfg) // also after a failure
-	d.remove(slices.DeleteFunc(d.list(), func(name string) bool { return !strings.HasPrefix(name, fetchedPrefix) })...)
+	stays := func(name string) bool {
+		isInUse := len(h.cutOff) > 0 && strings.HasPrefix(name, cutOffPrefix)
+		return isInUse || !strings.HasPrefix(name, fetchedPrefix)
+	}
+	d.remove(slices.DeleteFunc(d.list(), stays)...)
 	return d.err()
 }
 

@@ -240,4 +240,8 @@ func (s damagedSource) Chunk(_ context.Context, id snapshot.ID, position int64) 
 	return copies.ReadChunk(s.own.fsys, s.own.logDir, id, position)
 }
 
+func (s damagedSource) AsideChunk(_ context.Context, name string, position int64) ([]byte, error) {
+	return copies.ReadAside(s.own.fsys, s.own.logDir, name, position)
+}
+
 func (s damagedSource) Refresh(context.Context) error { return errors.New("it does not run") }

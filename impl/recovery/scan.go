@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/copies"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/quorumstate"
 	"github.com/quorate/quorate/impl/snapshot"
@@ -88,7 +89,7 @@ func (r *replica) readSegment(name string, next int64) error {
 	if err != nil {
 		return err
 	}
-	r.files, f = append(r.files, f), tolerantFile{f}
+	r.files, f = append(r.files, f), copies.TolerantFile{File: f}
 	size, err := f.Size()
 	if err != nil {
 		return fs.About("read", name, err)
@@ -230,31 +231,4 @@ func (r *replica) checkEpochs(epochs []log.EpochStart) (agrees bool) {
 		r.claim(lastOf(run).position)
 	}
 	return agrees
-}
-
-// blockSize is the unit in which the system reads and writes a disk.
-const blockSize = 4096
-
-// tolerantFile reads the blocks that the disk cannot as invalid bytes, so that the rest of a segment is still found.
-type tolerantFile struct{ fs.File }
-
-func (f tolerantFile) ReadAt(b []byte, at int64) (int, error) {
-	n, err := f.File.ReadAt(b, at)
-	if !fs.IsUnreadable(err) {
-		return n, err
-	}
-	for n = 0; n < len(b); {
-		pos := at + int64(n)
-		block := b[n:min(len(b), n+blockSize-int(pos%blockSize))]
-		got, err := fs.ReadAt(f.File, block, pos)
-		if fs.IsUnreadable(err) {
-			for i := range block {
-				block[i] = 0xff
-			}
-		} else if got < len(block) {
-			return n + got, err
-		}
-		n += len(block)
-	}
-	return n, nil
 }

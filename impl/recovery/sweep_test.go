@@ -155,6 +155,10 @@ func (leading) Chunk(context.Context, snapshot.ID, int64) ([]byte, error) {
 	return nil, errors.New("no snapshot")
 }
 
+func (leading) AsideChunk(context.Context, string, int64) ([]byte, error) {
+	return nil, errors.New("no file")
+}
+
 func (leading) Refresh(context.Context) error { return nil }
 
 // try damages some files, starts the node, and returns the outcome.

@@ -201,7 +201,7 @@ func (s *plannedSegment) write(f fs.File) error {
 		case i == len(s.places) || s.places[i] != end:
 			return write(end - at)
 		case len(pending) >= copies.ChunkBytes:
-			return write(end - end%blockSize - at)
+			return write(end - end%copies.BlockSize - at)
 		}
 		return nil
 	})

@@ -34,6 +34,8 @@ type Source interface {
 	Batches(ctx context.Context, from int64) ([]byte, error)
 	// Chunk returns bytes of a snapshot's file, or none at its end. Only a leader would answer FetchSnapshot.
 	Chunk(ctx context.Context, id snapshot.ID, position int64) ([]byte, error)
+	// AsideChunk is Chunk for one of the files in [Report].Aside.
+	AsideChunk(ctx context.Context, name string, position int64) ([]byte, error)
 	// Refresh makes a running replica take a snapshot. It does not wait for that.
 	Refresh(ctx context.Context) error
 }
@@ -80,6 +82,8 @@ type Report struct {
 	// Spans and Snapshots are in ascending order.
 	Spans     []Span        `json:"spans"`
 	Snapshots []snapshot.ID `json:"snapshots"`
+	// Aside names the segments that a repair has set aside, until the replica has their records again.
+	Aside []string `json:"aside,omitzero"`
 	// Addresses are those of the voters and the leader, as far as the replica knows them.
 	Addresses []string `json:"addresses"`
 }
@@ -97,6 +101,7 @@ type request struct {
 	Kind     string         `json:"kind"`
 	At       int64          `json:"at,omitzero"`
 	Snapshot snapshot.ID    `json:"snapshot,omitzero"`
+	File     string         `json:"file,omitzero"`
 	From     core.ReplicaID `json:"from,omitzero"`
 	Digests  []Digest       `json:"digests,omitzero"`
 }
@@ -106,6 +111,7 @@ const (
 	kindReport  = "report"
 	kindBatches = "batches"
 	kindChunk   = "chunk"
+	kindAside   = "aside"
 	kindRefresh = "refresh"
 	kindCompare = "compare"
 )
@@ -155,6 +161,8 @@ func serve(ctx context.Context, s Source, c Comparer, cluster string, body []byt
 		return s.Batches(ctx, q.At)
 	case kindChunk:
 		return s.Chunk(ctx, q.Snapshot, q.At)
+	case kindAside:
+		return s.AsideChunk(ctx, q.File, q.At)
 	case kindRefresh:
 		return nil, s.Refresh(ctx)
 	}

@@ -73,6 +73,11 @@ func (r Remote) Chunk(_ context.Context, id snapshot.ID, position int64) ([]byte
 	return r.call(request{Kind: kindChunk, Snapshot: id, At: position})
 }
 
+// AsideChunk implements [Source].
+func (r Remote) AsideChunk(_ context.Context, name string, position int64) ([]byte, error) {
+	return r.call(request{Kind: kindAside, File: name, At: position})
+}
+
 // Refresh implements [Source].
 func (r Remote) Refresh(context.Context) error {
 	_, err := r.call(request{Kind: kindRefresh})
