@@ -135,7 +135,8 @@ func (c *Cluster) classify(n *Node, how stopping, before, after map[string][]byt
 	}
 }
 
-// looksTorn reports whether damage has hit batches above an intact recovery point, but not the last one below it.
+// looksTorn reports whether damage has hit batches above an intact recovery point, but not the last one below it. That
+// one does not count in a segment below the log start, which a node does not read.
 func looksTorn(before, after map[string][]byte) bool {
 	pointFile := path.Join(logDir, log.PointFile)
 	var point int64
@@ -147,7 +148,7 @@ func looksTorn(before, after map[string][]byte) bool {
 		for it := log.NewBatches(was); isSegment(name) && it.Next(); {
 			b := it.Batch()
 			switch hit := !isIntact(b, it.Pos(), after[name]); {
-			case hit && b.End == point:
+			case hit && b.End == point && !isBelowLogStart(was, after):
 				return false
 			case hit && b.End > point:
 				hitsAbove = true
@@ -155,6 +156,16 @@ func looksTorn(before, after map[string][]byte) bool {
 		}
 	}
 	return hitsAbove
+}
+
+// isBelowLogStart reports whether all batches of a segment are below the offset in a disk's log-start.
+func isBelowLogStart(segment []byte, disk map[string][]byte) bool {
+	var start, end int64
+	_, err := fmt.Sscanf(string(disk[path.Join(logDir, logStartFile)]), "%d", &start)
+	for it := log.NewBatches(segment); it.Next(); {
+		end = it.Batch().End
+	}
+	return err == nil && end <= start
 }
 
 // isIntact reports whether a segment still has a batch that ends at a position.

@@ -13,6 +13,8 @@ import (
 // A repair must take the leader's state if it cannot tell that its own machine has the results since the start of the log.
 // This file decides from the damaged bytes alone when that is so, and so a repair cannot excuse itself.
 
+const logStartFile = "log-start"
+
 // HasLostLogStart reports whether a trial has damaged what shows where the node's log starts.
 func (n *Node) HasLostLogStart() bool { return n.hasLostLogStart }
 
@@ -24,7 +26,7 @@ func (n *Node) noteLostLogStart(before map[string][]byte) {
 // losesLogStart reports whether damage has hit a checkpoint or, in a log without a snapshot, the evidence that it never had one.
 // That is its first batch and its marks: without them, a snapshot may have been lost too.
 func losesLogStart(before, after map[string][]byte) bool {
-	marks := []string{log.PointFile, "log-start"}
+	marks := []string{log.PointFile, logStartFile}
 	var hasSnapshot, hitsEvidence bool
 	for name, was := range before {
 		id, isSnapshot := snapshot.ParseFileName(name)

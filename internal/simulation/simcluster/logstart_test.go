@@ -40,3 +40,14 @@ func TestWhichDamageLosesTheLogStart(t *testing.T) {
 		assert.Equal(t, damage.want, losesLogStart(before, after), name)
 	}
 }
+
+// After a crash, both segments are zeroed. The recovery point is at the end of the first.
+func TestDamageBelowTheLogStartDoesNotRevealATornTail(t *testing.T) {
+	for logStart, want := range map[string]bool{"0": false, "1": true} {
+		after := map[string][]byte{path.Join(logDir, log.PointFile): []byte("1"), path.Join(logDir, logStartFile): []byte(logStart)}
+		before := maps.Clone(after)
+		before[path.Join(logDir, "00000000000000000000.log")] = log.AppendDataBatch(nil, 0, 1, [][]byte{{1}}, 0)
+		before[path.Join(logDir, "00000000000000000001.log")] = log.AppendDataBatch(nil, 1, 1, [][]byte{{2}}, 0)
+		assert.Equal(t, want, looksTorn(before, after), "with the log start at %s", logStart)
+	}
+}
