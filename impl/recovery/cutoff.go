@@ -2,7 +2,6 @@ package recovery
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"path"
@@ -14,14 +13,14 @@ import (
 // This file fetches what the peers have cut off their logs. A peer cuts its log when another node can refill it. If that node
 // then finds damage of its own, the last copy of a record may be in a file that the peer has set aside.
 //
-// Those files come whole, so they are the last resort, and each attempt of a repair fetches them only once.
+// Those files come whole, so a node fetches them only if it would otherwise give up, and only once in each attempt of a repair.
 
 // cutOffPrefix begins the names of the directories that hold them. Like all downloads, they are deleted when the attempt ends.
 const cutOffPrefix = fetchedPrefix + "cut"
 
-// fetchCutOff fetches the files of each peer that it has not yet, and reports whether there were any.
+// fetchCutOff fetches the files of the peers that it has not asked for them yet, and reports whether there were any.
 func (h *healer) fetchCutOff(ctx context.Context, s *survey) (hasMore bool, err error) {
-	if !h.mayPatch() {
+	if !h.mayPatch() || !h.hopeless(s) {
 		return false, nil
 	}
 	for _, a := range s.answers {
@@ -29,22 +28,19 @@ func (h *healer) fetchCutOff(ctx context.Context, s *survey) (hasMore bool, err 
 			continue
 		}
 		fetched, err := h.downloadCutOff(ctx, a)
-		switch {
-		case errors.As(err, new(peerError)):
-			s.fail(a.addr, err)
-		case err != nil:
+		if err != nil {
 			return false, err
-		default:
-			h.cutOff[a.Key.ID], hasMore = fetched, true
 		}
+		h.cutOff[a.Key.ID], hasMore = fetched, true
 	}
 	return hasMore, nil
 }
 
-// downloadCutOff returns a replica that has nothing but the intact parts of a peer's files.
+// downloadCutOff returns a replica that has nothing but the intact parts of a peer's files. These are the damaged ones, so the
+// peer may be unable to read some. What does arrive is used.
 func (h *healer) downloadCutOff(ctx context.Context, a *answer) (*replica, error) {
 	parent, name := directoryOf(h.cfg), fmt.Sprint(cutOffPrefix, a.Key.ID, stray)
-	parent.remove(name) // an earlier download may have failed
+	parent.remove(name) // of an earlier process
 	d := parent.mkdir(name)
 	files := slices.DeleteFunc(asideFiles(a.Aside), func(f asideFile) bool {
 		_, isSegment := segmentBase(f.original) // so the name cannot lead out of the directory
@@ -59,9 +55,20 @@ func (h *healer) downloadCutOff(ctx context.Context, a *answer) (*replica, error
 		r.close()
 		return nil, d.err()
 	}
+	for _, part := range r.cutOff {
+		part.dropBatches("its neighbours, or has none", isAloneInEpoch)
+	}
 	return r, nil
 }
 
+// isAloneInEpoch reports whether neither neighbour of a batch has its epoch. The checksum does not cover the epoch, and the list
+// that could have confirmed it went with the cut. It may be the very damage for which the peer has cut its log.
+func isAloneInEpoch(run []batch, i int) bool {
+	hasSameEpoch := func(j int) bool { return j >= 0 && j < len(run) && run[j].epoch == run[i].epoch }
+	return !hasSameEpoch(i-1) && !hasSameEpoch(i+1)
+}
+
+// downloadAside fetches as much of a file as the peer sends.
 func (h *healer) downloadAside(ctx context.Context, a *answer, dir, name string) error {
 	f, err := h.dir.fsys.Create(path.Join(dir, name))
 	if err != nil {
@@ -71,7 +78,8 @@ func (h *healer) downloadAside(ctx context.Context, a *answer, dir, name string)
 	for position := int64(0); ; position += copies.ChunkBytes {
 		chunk, err := a.remote.AsideChunk(ctx, name, position)
 		if err != nil {
-			return peerError{err}
+			h.log.Warn("cannot fetch what a peer has cut off its log", "peer", a.addr, "file", name, "error", err)
+			return nil
 		}
 		if _, err := f.WriteAt(chunk, position); err != nil || len(chunk) < copies.ChunkBytes {
 			return err

@@ -6,7 +6,7 @@
 // [Apply] carries the plan out, and [Undo] brings the original back. [Backup] copies the log of a
 // running node, and [Verify] checks such a copy. [NewSurvey] only compares directories, for a diagnosis.
 //
-// [Heal] is the repair that a node runs by itself, with data from its peers (examine.go, peers.go, patch.go).
+// [Heal] is the repair that a node runs by itself, with data from its peers (examine.go, peers.go, patch.go, cutoff.go).
 //
 // All of them read a directory into a replica (replica.go), join the intact data of replicas into complete logs (history.go),
 // and write one in place (write.go). repair.go chooses the log of a damaged node, and rebuild.go that of a new quorum. Apply

@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/copies"
 	"github.com/quorate/quorate/impl/internal/replay"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metadata"
@@ -103,16 +104,28 @@ func extend(run []batch, all []*replica) []batch {
 	return run
 }
 
-// isListedBefore reports whether some copy's leader-epoch-checkpoint shows that a batch opens its epoch, right after a record of
-// an earlier one. Each log with that batch then has a record of that epoch there, so the list need not be up to date.
+// isListedBefore reports whether some copy shows that a batch opens its epoch right after a record of an earlier epoch. Every
+// log with that batch then has the same record before it, so the copy need not be up to date.
+//
+// The evidence is two adjacent entries of leader-epoch-checkpoint. That file has no checksum, so batches must confirm them: b
+// the offset, and the copy's own batches both epochs.
 func isListedBefore(all []*replica, earlier int32, b batch) bool {
-	return slices.ContainsFunc(all, func(r *replica) bool {
+	return b.opensEpoch() && slices.ContainsFunc(all, func(r *replica) bool {
 		if r.last == nil { // a part that was cut off has no list
 			return false
 		}
 		epochs := r.last.Marks.Epochs
 		i := slices.Index(epochs, log.EpochStart{Epoch: b.epoch, StartOffset: b.base})
-		return i > 0 && epochs[i-1].Epoch == earlier && epochs[i-1].StartOffset < b.base
+		return i > 0 && epochs[i-1].Epoch == earlier && r.confirmsEntry(i-1) && r.confirmsEntry(i)
+	})
+}
+
+// confirmsEntry reports whether an intact batch lies in the range of an entry of leader-epoch-checkpoint, and has its epoch.
+func (r *replica) confirmsEntry(i int) bool {
+	epochs := r.last.Marks.Epochs
+	return slices.ContainsFunc(spansOf(r.runs), func(span copies.Span) bool {
+		endsInRange := span.End > epochs[i].StartOffset && (i+1 == len(epochs) || span.End <= epochs[i+1].StartOffset)
+		return endsInRange && span.Epoch == epochs[i].Epoch
 	})
 }
 

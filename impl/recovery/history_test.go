@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"bytes"
 	"path"
 	"testing"
 
@@ -11,24 +12,61 @@ import (
 	"github.com/quorate/quorate/impl/metadata"
 )
 
-// Node 1 has lost the last batch of epoch 2. Node 2 has a batch at that offset, but none after it.
-func TestCopiesJoinAtAChangeOfEpochOnlyIfTheEpochsAgree(t *testing.T) {
-	const own, lostBatch = "e1 v21 e2 +a e3 +b", 3
-	for other, joins := range map[string]bool{"e1 v21 e2 +a": true, "e1 v21 +x +y": false} {
-		d := cluster(t, own, other)
-		markStopped(t, d)
-		segment := path.Join("n1", metadata.LogDir, segmentName(0))
-		content, err := fs.ReadFile(d, segment)
-		require.NoError(t, err)
-		batches := log.NewBatches(content)
-		for range lostBatch + 1 {
-			require.True(t, batches.Next())
-		}
-		require.NoError(t, d.Flip(segment, int64(batches.Pos()-2), 1))
+// batchBounds returns the first segment of a node, and the positions at which one of its batches begins and ends.
+func batchBounds(t *testing.T, d *fs.Double, dir string, index int) (segment string, begin, end int64) {
+	segment = path.Join(dir, metadata.LogDir, segmentName(0))
+	content, err := fs.ReadFile(d, segment)
+	require.NoError(t, err)
+	batches := log.NewBatches(content)
+	for range index + 1 {
+		require.True(t, batches.Next())
+		begin, end = end, int64(batches.Pos())
+	}
+	return segment, begin, end
+}
 
-		c, err := readCopies(d, log.Config{}, "n1", "n2")
-		require.NoError(t, err)
-		require.Equal(t, joins, c.replicas[0].proven(c.replicas) != nil, other)
-		c.close()
+func damageBatch(t *testing.T, d *fs.Double, dir string, index int) {
+	segment, _, end := batchBounds(t, d, dir, index)
+	require.NoError(t, d.Flip(segment, end-2, 1))
+}
+
+// Node 1 has lost the batch at offset 3, the last of its epoch. Node 2 has a batch there, which may belong to another log.
+func TestWhichCopiesJoinAtAChangeOfEpoch(t *testing.T) {
+	const own, sameLog, otherLog = "e1 v21 e2 +a e4 +b !", "e1 v21 e2 +a", "e1 v21 e3 +x"
+	for name, c := range map[string]struct {
+		copies []string
+		// In the list of epochs of this directory, one bit turns epoch 2 into 3.
+		wrongList string
+		want      []int32 // the epochs of the proven log, or nil
+	}{
+		"the same log":                {copies: []string{own, sameLog}, want: []int32{1, 1, 2, 2, 4, 4}},
+		"another log":                 {copies: []string{own, otherLog}},
+		"another log, and a bad list": {copies: []string{own, otherLog}, wrongList: "n1"},
+		"a bad list on an intact copy": {
+			copies: []string{own, otherLog, own}, wrongList: "n3", want: []int32{1, 1, 2, 2, 4, 4},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := cluster(t, c.copies...)
+			markStopped(t, d)
+			damageBatch(t, d, "n1", 3)
+			if c.wrongList != "" {
+				list := path.Join(c.wrongList, metadata.LogDir, "leader-epoch-checkpoint")
+				content, err := fs.ReadFile(d, list)
+				require.NoError(t, err)
+				require.Contains(t, string(content), "\n2 2\n")
+				require.NoError(t, d.Flip(list, int64(bytes.Index(content, []byte("\n2 2\n"))+1), 1))
+			}
+			all, err := readCopies(d, log.Config{}, []string{"n1", "n2", "n3"}[:len(c.copies)]...)
+			require.NoError(t, err)
+			defer all.close()
+			var epochs []int32
+			if whole := all.replicas[0].proven(all.replicas); whole != nil {
+				for _, b := range whole.batches {
+					epochs = append(epochs, b.epoch)
+				}
+			}
+			require.Equal(t, c.want, epochs)
+		})
 	}
 }
