@@ -161,7 +161,7 @@ func looksTorn(before, after map[string][]byte) bool {
 // isBelowLogStart reports whether all batches of a segment are below the offset in a disk's log-start.
 func isBelowLogStart(segment []byte, disk map[string][]byte) bool {
 	var start, end int64
-	_, err := fmt.Sscanf(string(disk[path.Join(logDir, logStartFile)]), "%d", &start)
+	_, err := fmt.Sscanf(string(disk[path.Join(logDir, logStartFile)]), "start %d", &start)
 	for it := log.NewBatches(segment); it.Next(); {
 		end = it.Batch().End
 	}

@@ -7,7 +7,9 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
+	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/snapshot"
 )
@@ -41,13 +43,26 @@ func TestWhichDamageLosesTheLogStart(t *testing.T) {
 	}
 }
 
-// After a crash, both segments are zeroed. The recovery point is at the end of the first.
+// After a crash, both segments are lost. The recovery point is at the end of the first.
 func TestDamageBelowTheLogStartDoesNotRevealATornTail(t *testing.T) {
-	for logStart, want := range map[string]bool{"0": false, "1": true} {
-		after := map[string][]byte{path.Join(logDir, log.PointFile): []byte("1"), path.Join(logDir, logStartFile): []byte(logStart)}
-		before := maps.Clone(after)
-		before[path.Join(logDir, "00000000000000000000.log")] = log.AppendDataBatch(nil, 0, 1, [][]byte{{1}}, 0)
-		before[path.Join(logDir, "00000000000000000001.log")] = log.AppendDataBatch(nil, 1, 1, [][]byte{{2}}, 0)
-		assert.Equal(t, want, looksTorn(before, after), "with the log start at %s", logStart)
+	for _, isTrimmed := range []bool{false, true} {
+		disk := fs.NewDouble()
+		require.NoError(t, fs.MkdirAll(disk, DataDir))
+		l, _, err := log.Open(disk, logDir, log.Config{SegmentBytes: 100}) // one batch fits
+		require.NoError(t, err)
+		for range 2 {
+			_, err = l.AppendData(1, [][]byte{{1}}, 0)
+			require.NoError(t, err)
+		}
+		if isTrimmed {
+			require.NoError(t, l.AdvanceStart(1, 1))
+		}
+		require.NoError(t, l.Close())
+		before := files(disk)
+		before[path.Join(logDir, log.PointFile)] = []byte("1")
+		after := maps.Clone(before)
+		maps.DeleteFunc(after, func(name string, _ []byte) bool { return isSegment(name) })
+		require.Len(t, after, len(before)-2)
+		assert.Equal(t, isTrimmed, looksTorn(before, after))
 	}
 }
