@@ -3,6 +3,7 @@ package recovery
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"sort"
 
@@ -107,8 +108,8 @@ func extend(run []batch, all []*replica) []batch {
 // isListedBefore reports whether some copy shows that a batch opens its epoch right after a record of an earlier epoch. Every
 // log with that batch then has the same record before it, so the copy need not be up to date.
 //
-// The evidence is two adjacent entries of leader-epoch-checkpoint. That file has no checksum, so batches must confirm them: b
-// the offset, and the copy's own batches both epochs.
+// The evidence is two adjacent entries of leader-epoch-checkpoint. That file has no checksum, so they need confirmation: b
+// confirms the offset, and the copy's own data both epochs.
 func isListedBefore(all []*replica, earlier int32, b batch) bool {
 	return b.opensEpoch() && slices.ContainsFunc(all, func(r *replica) bool {
 		if r.last == nil { // a part that was cut off has no list
@@ -120,13 +121,21 @@ func isListedBefore(all []*replica, earlier int32, b batch) bool {
 	})
 }
 
-// confirmsEntry reports whether an intact batch lies in the range of an entry of leader-epoch-checkpoint, and has its epoch.
+// confirmsEntry reports whether an intact batch or snapshot shows that an entry of leader-epoch-checkpoint has the right epoch.
 func (r *replica) confirmsEntry(i int) bool {
 	epochs := r.last.Marks.Epochs
-	return slices.ContainsFunc(spansOf(r.runs), func(span copies.Span) bool {
-		endsInRange := span.End > epochs[i].StartOffset && (i+1 == len(epochs) || span.End <= epochs[i+1].StartOffset)
-		return endsInRange && span.Epoch == epochs[i].Epoch
-	})
+	entry, next := epochs[i], log.EpochStart{Epoch: -1, StartOffset: math.MaxInt64}
+	if i+1 < len(epochs) {
+		next = epochs[i+1]
+	}
+	confirms := func(end int64, epoch int32) bool {
+		isWithin := entry.StartOffset < end && end <= next.StartOffset
+		// After a trim, the snapshot ends where the entry begins. That is enough if no other epoch fits before the next entry.
+		isJustBefore := end == entry.StartOffset && next.Epoch == entry.Epoch+1
+		return epoch == entry.Epoch && (isWithin || isJustBefore)
+	}
+	return slices.ContainsFunc(spansOf(r.runs), func(s copies.Span) bool { return confirms(s.End, s.Epoch) }) ||
+		slices.ContainsFunc(r.snapshots, func(s *snapshot.Reader) bool { return confirms(s.ID().End, s.ID().Epoch) })
 }
 
 // find returns the index of the batch that holds an offset, or -1.

@@ -33,29 +33,36 @@ func damageBatch(t *testing.T, d *fs.Double, dir string, index int) {
 // Node 1 has lost the batch at offset 3, the last of its epoch. Node 2 has a batch there, which may belong to another log.
 func TestWhichCopiesJoinAtAChangeOfEpoch(t *testing.T) {
 	const own, sameLog, otherLog = "e1 v21 e2 +a e4 +b !", "e1 v21 e2 +a", "e1 v21 e3 +x"
+	// flip is a bit in the epoch of one line, in a directory's leader-epoch-checkpoint.
+	type flip struct {
+		dir, line string
+		mask      byte
+	}
 	for name, c := range map[string]struct {
 		copies []string
-		// In the list of epochs of this directory, one bit turns epoch 2 into 3.
-		wrongList string
-		want      []int32 // the epochs of the proven log, or nil
+		flip   flip
+		want   []int32 // the epochs of the proven batches, or nil
 	}{
 		"the same log":                {copies: []string{own, sameLog}, want: []int32{1, 1, 2, 2, 4, 4}},
 		"another log":                 {copies: []string{own, otherLog}},
-		"another log, and a bad list": {copies: []string{own, otherLog}, wrongList: "n1"},
+		"another log, and a bad list": {copies: []string{own, otherLog}, flip: flip{"n1", "2 2", 1}},
 		"a bad list on an intact copy": {
-			copies: []string{own, otherLog, own}, wrongList: "n3", want: []int32{1, 1, 2, 2, 4, 4},
+			copies: []string{own, otherLog, own}, flip: flip{"n3", "2 2", 1}, want: []int32{1, 1, 2, 2, 4, 4},
 		},
+		"a trimmed log":                 {copies: []string{"e1 v21 +a S +b e2 +c", "e1 v21 +a +b"}, want: []int32{1, 2, 2}},
+		"a trimmed log, and a bad list": {copies: []string{"e1 v21 +a S e3 | e4 +c", "e1 v21 +a +x"}, flip: flip{"n1", "3 3", 2}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := cluster(t, c.copies...)
 			markStopped(t, d)
 			damageBatch(t, d, "n1", 3)
-			if c.wrongList != "" {
-				list := path.Join(c.wrongList, metadata.LogDir, "leader-epoch-checkpoint")
+			if c.flip.dir != "" {
+				list := path.Join(c.flip.dir, metadata.LogDir, "leader-epoch-checkpoint")
 				content, err := fs.ReadFile(d, list)
 				require.NoError(t, err)
-				require.Contains(t, string(content), "\n2 2\n")
-				require.NoError(t, d.Flip(list, int64(bytes.Index(content, []byte("\n2 2\n"))+1), 1))
+				newline := bytes.Index(content, []byte("\n"+c.flip.line+"\n"))
+				require.Positive(t, newline, "%q", content)
+				require.NoError(t, d.Flip(list, int64(newline+1), c.flip.mask))
 			}
 			all, err := readCopies(d, log.Config{}, []string{"n1", "n2", "n3"}[:len(c.copies)]...)
 			require.NoError(t, err)
