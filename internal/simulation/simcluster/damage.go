@@ -135,22 +135,24 @@ func (c *Cluster) classify(n *Node, how stopping, before, after map[string][]byt
 	}
 }
 
-// looksTorn reports whether damage has hit batches above an intact recovery point, but not the last one below it. That
-// one does not count in a segment below the log start, which a node does not read.
+// looksTorn reports whether damage has hit batches above an intact recovery point and the log start, but not the last one below
+// that point. That one does not count in a segment that a node does not read.
 func looksTorn(before, after map[string][]byte) bool {
-	pointFile := path.Join(logDir, log.PointFile)
-	var point int64
-	if _, err := fmt.Sscanf(string(after[pointFile]), "%d", &point); err != nil || !bytes.Equal(before[pointFile], after[pointFile]) {
+	point, hasPoint := intactMark(before, after, log.PointFile, "%d")
+	if !hasPoint {
 		return false
 	}
+	start, _ := intactMark(before, after, logStartFile, "start %d")
+	firstRead := firstSegmentRead(after, start)
 	hitsAbove := false
 	for name, was := range before {
 		for it := log.NewBatches(was); isSegment(name) && it.Next(); {
 			b := it.Batch()
+			isUnread := name < firstRead && b.End <= start
 			switch hit := !isIntact(b, it.Pos(), after[name]); {
-			case hit && b.End == point && !isBelowLogStart(was, after):
+			case hit && b.End == point && !isUnread:
 				return false
-			case hit && b.End > point:
+			case hit && b.End > max(point, start):
 				hitsAbove = true
 			}
 		}
@@ -158,14 +160,25 @@ func looksTorn(before, after map[string][]byte) bool {
 	return hitsAbove
 }
 
-// isBelowLogStart reports whether all batches of a segment are below the offset in a disk's log-start.
-func isBelowLogStart(segment []byte, disk map[string][]byte) bool {
-	var start, end int64
-	_, err := fmt.Sscanf(string(disk[path.Join(logDir, logStartFile)]), "start %d", &start)
-	for it := log.NewBatches(segment); it.Next(); {
-		end = it.Batch().End
+// intactMark returns the offset in a small file of the log, unless that is missing or damaged.
+func intactMark(before, after map[string][]byte, file, format string) (offset int64, ok bool) {
+	name := path.Join(logDir, file)
+	if !bytes.Equal(before[name], after[name]) {
+		return 0, false
 	}
-	return err == nil && end <= start
+	_, err := fmt.Sscanf(string(after[name]), format, &offset)
+	return offset, err == nil
+}
+
+// firstSegmentRead returns the last segment of a disk that begins at or below the log start, or "" if there is none.
+func firstSegmentRead(disk map[string][]byte, start int64) (first string) {
+	atStart := path.Join(logDir, fmt.Sprintf("%020d.log", start))
+	for name := range disk {
+		if isSegment(name) && path.Dir(name) == logDir && name <= atStart {
+			first = max(first, name)
+		}
+	}
+	return first
 }
 
 // isIntact reports whether a segment still has a batch that ends at a position.
