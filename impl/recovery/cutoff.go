@@ -2,10 +2,12 @@ package recovery
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"path"
 	"slices"
+	"time"
 
 	"github.com/quorate/quorate/impl/internal/copies"
 )
@@ -13,27 +15,40 @@ import (
 // This file fetches what the peers have cut off their logs. A peer cuts its log when another node can refill it. If that node
 // then finds damage of its own, the last copy of a record may be in a file that the peer has set aside.
 //
-// Those files come whole, so a node fetches them only if it would otherwise give up, and only once in each attempt of a repair.
+// Those files come whole, so a node fetches them only as a last resort, and keeps them until the attempt of the repair ends.
 
-// cutOffPrefix begins the names of the directories that hold them. Like all downloads, they are deleted when the attempt ends.
-const cutOffPrefix = fetchedPrefix + "cut"
+const (
+	// cutOffPrefix begins the names of the directories that hold them.
+	cutOffPrefix = fetchedPrefix + "cut"
+	// cutOffDelay is how long a node waits for a better source, such as a voter that is down, before it fetches them.
+	cutOffDelay = time.Minute
+)
 
-// fetchCutOff fetches the files of the peers that it has not asked for them yet, and reports whether there were any.
-func (h *healer) fetchCutOff(ctx context.Context, s *survey) (hasMore bool, err error) {
-	if !h.mayPatch() || !h.hopeless(s) {
-		return false, nil
+// fetchCutOff fetches the files that the node does not have yet, if it would otherwise give up or has waited for long enough.
+// The next round uses them.
+func (h *healer) fetchCutOff(ctx context.Context, s *survey) error {
+	wouldGiveUp := h.hopeless(s) && s.allStuck()
+	mayFetch := wouldGiveUp || time.Since(h.waitsSince) >= cutOffDelay
+	if !h.mayPatch() || !mayFetch {
+		return nil
 	}
 	for _, a := range s.answers {
 		if len(a.Aside) == 0 || h.cutOff[a.Key.ID] != nil {
 			continue
 		}
+		h.stuck.Store(false) // or a damaged peer might give up during the download
 		fetched, err := h.downloadCutOff(ctx, a)
-		if err != nil {
-			return false, err
+		s.triedCutOff, h.waitsSince = true, time.Now()
+		switch {
+		case err == nil:
+			h.cutOff[a.Key.ID] = fetched
+		case wouldGiveUp && !errors.As(err, new(peerError)):
+			return err
+		default: // a node that can still get help must not stop for lack of space
+			s.fail(a.addr, err)
 		}
-		h.cutOff[a.Key.ID], hasMore = fetched, true
 	}
-	return hasMore, nil
+	return nil
 }
 
 // downloadCutOff returns a replica that has nothing but the intact parts of a peer's files. These are the damaged ones, so the
@@ -53,22 +68,19 @@ func (h *healer) downloadCutOff(ctx context.Context, a *answer) (*replica, error
 	d.do(func() error { return r.readAside(files) })
 	if d.err() != nil {
 		r.close()
+		parent = directoryOf(h.cfg) // without the failure
+		parent.remove(name)
 		return nil, d.err()
 	}
+	// The checksum does not cover the epoch, and the list that could have confirmed it went with the cut. It may be the very
+	// damage for which the peer has cut its log.
 	for _, part := range r.cutOff {
 		part.dropBatches("its neighbours, or has none", isAloneInEpoch)
 	}
 	return r, nil
 }
 
-// isAloneInEpoch reports whether neither neighbour of a batch has its epoch. The checksum does not cover the epoch, and the list
-// that could have confirmed it went with the cut. It may be the very damage for which the peer has cut its log.
-func isAloneInEpoch(run []batch, i int) bool {
-	hasSameEpoch := func(j int) bool { return j >= 0 && j < len(run) && run[j].epoch == run[i].epoch }
-	return !hasSameEpoch(i-1) && !hasSameEpoch(i+1)
-}
-
-// downloadAside fetches as much of a file as the peer sends.
+// downloadAside fetches as much of a file as the peer can read.
 func (h *healer) downloadAside(ctx context.Context, a *answer, dir, name string) error {
 	f, err := h.dir.fsys.Create(path.Join(dir, name))
 	if err != nil {
@@ -77,9 +89,14 @@ func (h *healer) downloadAside(ctx context.Context, a *answer, dir, name string)
 	defer f.Close()
 	for position := int64(0); ; position += copies.ChunkBytes {
 		chunk, err := a.remote.AsideChunk(ctx, name, position)
-		if err != nil {
-			h.log.Warn("cannot fetch what a peer has cut off its log", "peer", a.addr, "file", name, "error", err)
+		if errors.As(err, new(copies.SourceError)) { // one failed read is no damage
+			chunk, err = a.remote.AsideChunk(ctx, name, position)
+		}
+		if errors.As(err, new(copies.SourceError)) {
+			h.log.Warn("a peer cannot read what it has cut off its log", "peer", a.addr, "file", name, "error", err)
 			return nil
+		} else if err != nil {
+			return peerError{err}
 		}
 		if _, err := f.WriteAt(chunk, position); err != nil || len(chunk) < copies.ChunkBytes {
 			return err

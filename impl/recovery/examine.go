@@ -94,8 +94,12 @@ func (h *healer) examine(ctx context.Context) error {
 	if h.NeedsSnapshot && latest.End == 0 {
 		h.damage = cmp.Or(h.damage, node.ErrNeedsSnapshot)
 	}
-	if h.damage == nil || err != nil {
+	if err != nil {
 		return err
+	}
+	if h.damage == nil {
+		h.deleteDownloads() // a crash may have ended a repair just after its last change
+		return nil
 	}
 	if err := h.own.scan(); err != nil {
 		return err

@@ -109,15 +109,20 @@ func extend(run []batch, all []*replica) []batch {
 // log with that batch then has the same record before it, so the copy need not be up to date.
 //
 // The evidence is two adjacent entries of leader-epoch-checkpoint. That file has no checksum, so they need confirmation: b
-// confirms the offset, and the copy's own data both epochs.
+// confirms the offset, and the copy's own data both epochs. Kafka's list is no evidence: Kafka drops an entry that damage has
+// put out of order (LeaderEpochFileCache.assign), so an epoch may be missing between two.
 func isListedBefore(all []*replica, earlier int32, b batch) bool {
 	return b.opensEpoch() && slices.ContainsFunc(all, func(r *replica) bool {
-		if r.last == nil { // a part that was cut off has no list
+		if r.last == nil || r.last.Marks.Foreign { // a part that was cut off has no list
 			return false
 		}
 		epochs := r.last.Marks.Epochs
 		i := slices.Index(epochs, log.EpochStart{Epoch: b.epoch, StartOffset: b.base})
-		return i > 0 && epochs[i-1].Epoch == earlier && r.confirmsEntry(i-1) && r.confirmsEntry(i)
+		if i <= 0 || epochs[i-1].Epoch != earlier {
+			return false
+		}
+		isUnlisted := func(s copies.Span) bool { return earlier < s.Epoch && s.Epoch < b.epoch }
+		return r.confirmsEntry(i-1) && r.confirmsEntry(i) && !slices.ContainsFunc(spansOf(r.runs), isUnlisted)
 	})
 }
 

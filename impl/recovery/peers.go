@@ -37,6 +37,8 @@ type survey struct {
 	answers []*answer
 	// failures describes why peers have not answered, or have not sent what they offered.
 	failures []string
+	// triedCutOff is set if the node has fetched what a peer has cut off, or has failed to. Only the next round can give up.
+	triedCutOff bool
 }
 
 func (s *survey) close() {

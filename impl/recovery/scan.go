@@ -206,8 +206,8 @@ func (r *replica) dropBatches(contradicted string, isWrong func(run []batch, i i
 }
 
 // checkEpochs removes batches with an impossible epoch. If two adjacent batches contradict each other, either may be wrong, so
-// both are removed. No neighbour confirms the only batch of an epoch, so that is compared with a list of the epochs. It
-// reports whether the list agrees with all batches.
+// both are removed. No neighbour confirms the only intact batch of an epoch, so that is compared with the snapshots and a list
+// of the epochs. It reports whether the list agrees with all batches that open an epoch.
 func (r *replica) checkEpochs(epochs []log.EpochStart) (agrees bool) {
 	follows := func(a, b *batch) bool {
 		return a.epoch == b.epoch && !b.opensEpoch() || a.epoch < b.epoch && b.opensEpoch()
@@ -227,8 +227,38 @@ func (r *replica) checkEpochs(epochs []log.EpochStart) (agrees bool) {
 		isAlone := i+1 == len(run) || run[i+1].opensEpoch()
 		return isAlone && !r.opens && slices.ContainsFunc(epochs, func(e log.EpochStart) bool { return e.StartOffset == b.base })
 	})
+	r.dropBatches("a snapshot or leader-epoch-checkpoint", func(run []batch, i int) bool {
+		b := &run[i]
+		if r.opens || b.opensEpoch() || !isAloneInEpoch(run, i) {
+			return false
+		}
+		epoch := r.epochContinuedAt(b.base, epochs)
+		return epoch > 0 && epoch != b.epoch
+	})
 	for _, run := range r.runs {
 		r.claim(lastOf(run).position)
 	}
 	return agrees
+}
+
+// isAloneInEpoch reports whether neither neighbour of a batch has its epoch.
+func isAloneInEpoch(run []batch, i int) bool {
+	hasSameEpoch := func(j int) bool { return j >= 0 && j < len(run) && run[j].epoch == run[i].epoch }
+	return !hasSameEpoch(i-1) && !hasSameEpoch(i+1)
+}
+
+// epochContinuedAt returns the epoch that a batch at an offset must have unless it opens one, or -1 if that is unknown. A
+// snapshot that ends there is better evidence than the list, which has no checksum.
+func (r *replica) epochContinuedAt(offset int64, epochs []log.EpochStart) int32 {
+	for _, s := range r.snapshots {
+		if s.ID().End == offset {
+			return s.ID().Epoch
+		}
+	}
+	for _, e := range slices.Backward(epochs) {
+		if e.StartOffset <= offset {
+			return e.Epoch
+		}
+	}
+	return -1
 }

@@ -27,6 +27,11 @@ type Conn interface {
 // ErrUnsupported means that a node does not know this protocol, or has repairs turned off.
 var ErrUnsupported = errors.New("it serves its log only by Fetch")
 
+// SourceError is an error that the other end has sent, as opposed to one of the connection.
+type SourceError string
+
+func (e SourceError) Error() string { return fmt.Sprintf("%.300q", string(e)) }
+
 // Remote is the [Source] at the other end of a connection.
 type Remote struct {
 	Conn    Conn
@@ -48,7 +53,7 @@ func (r Remote) call(q request) ([]byte, error) {
 	case response.ErrorCode != 0 || len(response.ResponseData) == 0 || response.ResponseData[0] == unsupported:
 		return nil, ErrUnsupported
 	case response.ResponseData[0] != succeeded:
-		return nil, fmt.Errorf("%.300q", response.ResponseData[1:])
+		return nil, SourceError(response.ResponseData[1:])
 	default:
 		return response.ResponseData[1:], nil
 	}
