@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/driver"
 	"github.com/quorate/quorate/impl/fs"
 )
 
@@ -57,4 +58,18 @@ func (n *Node) removeFormerSelf(ctx context.Context) (joins bool, err error) {
 		}
 	}
 	return joins, fsys.Remove(path.Join(n.cfg.Dir, formerIDsFile))
+}
+
+// formerSelfTrouble reports a voter that has this node's id and address, but another directory. The quorum then tolerates one
+// failure fewer. If the list of former ids is lost, the node cannot tell that it was that voter, so an operator must remove it.
+func (n *Node) formerSelfTrouble() string {
+	v, listed := n.node.State().VoterSet.Find(n.cfg.ID)
+	if !listed || v.Key == n.key() || n.observer {
+		return ""
+	}
+	if memberOf(driver.Voter(v)).Addr != n.cfg.Advertised {
+		return "" // another node has joined with the id of this removed one
+	}
+	return "this node does not vote, because the voter with its id and address has another directory: " +
+		"open it again, and if this remains, Remove that voter and let the node join with an empty directory"
 }

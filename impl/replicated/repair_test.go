@@ -203,6 +203,32 @@ func TestRepairKeepsTheVote(t *testing.T) {
 	})
 }
 
+func TestNodeReportsThatItsFormerSelfIsStillAVoter(t *testing.T) {
+	onDamageable(t, 3, nil, func(c *damageable) {
+		c.add(1, 10)
+		c.requireCurrent(3)
+		c.close(3)
+		c.remove(3, "quorum-state", "replica-state")
+		go func() { // the list is lost as soon as the repair has written it
+			for c.disk(3).Remove(dataDir+"/former-directory-ids") != nil && c.t.Context().Err() == nil {
+				time.Sleep(100 * time.Microsecond)
+			}
+		}()
+		require.NoError(c.t, c.open(time.Minute, 3))
+		c.requireCurrent(3)
+		require.Contains(c.t, c.nodes[3].Status().Trouble, "this node does not vote")
+		require.Empty(c.t, c.nodes[1].Status().Trouble)
+
+		require.NoError(c.t, c.nodes[1].Remove(c.within(time.Minute), 3))
+		c.close(3)
+		require.NoError(c.t, fs.RemoveAll(c.disk(3), dataDir))
+		require.NoError(c.t, c.open(time.Minute, 3))
+		status := c.nodes[3].Status()
+		require.Contains(c.t, status.Voters, replicated.Member{ID: 3, Addr: c.addr(3), Directory: status.Directory})
+		require.Empty(c.t, status.Trouble)
+	})
+}
+
 // The leader of a pair has no majority without its damaged follower, whose vote it gets because its log reaches the floor.
 func TestFloorLetsAnIntactVoterLead(t *testing.T) {
 	onDamageable(t, 2, nil, func(c *damageable) {

@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"github.com/quorate/quorate/impl/driver"
+	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metaprops"
 )
 
@@ -48,13 +49,17 @@ func (n *Node) Status() Status {
 		Epoch: int(state.Epoch), Trouble: cmp.Or(n.trouble(), n.callsTrouble()),
 	}
 	for _, v := range driver.Voters(state.VoterSet.Voters) {
-		m := Member{ID: int(v.ID), Directory: metaprops.DirectoryID(v.Directory).String()}
-		if len(v.Endpoints) > 0 {
-			m.Addr = net.JoinHostPort(v.Endpoints[0].Host, strconv.Itoa(int(v.Endpoints[0].Port)))
-		}
-		s.Voters = append(s.Voters, m)
+		s.Voters = append(s.Voters, memberOf(v))
 	}
 	return s
+}
+
+func memberOf(v log.Voter) Member {
+	m := Member{ID: int(v.ID), Directory: metaprops.DirectoryID(v.Directory).String()}
+	if len(v.Endpoints) > 0 {
+		m.Addr = net.JoinHostPort(v.Endpoints[0].Host, strconv.Itoa(int(v.Endpoints[0].Port)))
+	}
+	return m
 }
 
 // Leaders yields the leader that this node knows, or -1, at once and then after each change, until the context ends
@@ -123,7 +128,7 @@ func (n *Node) trouble() string {
 	if cause != "" && lag != "" {
 		return cause + "; " + lag
 	}
-	return cmp.Or(cause, lag, n.observerTrouble())
+	return cmp.Or(cause, lag, n.observerTrouble(), n.formerSelfTrouble())
 }
 
 // observerTrouble reports a voter that is configured as an observer.
