@@ -62,6 +62,7 @@ func (n *Node) removeFormerSelf(ctx context.Context) (joins bool, err error) {
 
 // formerSelfTrouble reports a voter that has this node's id and address, but another directory. The quorum then tolerates one
 // failure fewer. If the list of former ids is lost, the node cannot tell that it was that voter, so an operator must remove it.
+// This is not part of [Node.trouble], since it explains no failed call.
 func (n *Node) formerSelfTrouble() string {
 	v, listed := n.node.State().VoterSet.Find(n.cfg.ID)
 	if !listed || v.Key == n.key() || n.observer {
@@ -70,6 +71,6 @@ func (n *Node) formerSelfTrouble() string {
 	if memberOf(driver.Voter(v)).Addr != n.cfg.Advertised {
 		return "" // another node has joined with the id of this removed one
 	}
-	return "this node does not vote, because the voter with its id and address has another directory: " +
-		"open it again, and if this remains, Remove that voter and let the node join with an empty directory"
+	return "this node is no voter, and the voter with its id and address has another directory: if Lags reports that " +
+		"another directory responds there, Remove that voter, and let this node join with an empty directory and machine"
 }

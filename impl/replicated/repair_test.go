@@ -216,8 +216,11 @@ func TestNodeReportsThatItsFormerSelfIsStillAVoter(t *testing.T) {
 		}()
 		require.NoError(c.t, c.open(time.Minute, 3))
 		c.requireCurrent(3)
-		require.Contains(c.t, c.nodes[3].Status().Trouble, "this node does not vote")
+		require.Contains(c.t, c.nodes[3].Status().Trouble, "this node is no voter")
 		require.Empty(c.t, c.nodes[1].Status().Trouble)
+		lags := must(c.nodes[1].Lags(c.within(time.Minute)))
+		former := slices.IndexFunc(lags, func(l replicated.Lag) bool { return l.ID == 3 })
+		require.ErrorContains(c.t, lags[former].Err, "another directory responds")
 
 		require.NoError(c.t, c.nodes[1].Remove(c.within(time.Minute), 3))
 		c.close(3)

@@ -46,7 +46,7 @@ func (n *Node) Status() Status {
 	state := n.node.State()
 	s := Status{
 		ID: int(state.ID), Directory: metaprops.DirectoryID(n.cfg.Directory).String(), Leader: leaderOf(state), Applied: state.Applied,
-		Epoch: int(state.Epoch), Trouble: cmp.Or(n.trouble(), n.callsTrouble()),
+		Epoch: int(state.Epoch), Trouble: cmp.Or(n.trouble(), n.callsTrouble(), n.formerSelfTrouble()),
 	}
 	for _, v := range driver.Voters(state.VoterSet.Voters) {
 		s.Voters = append(s.Voters, memberOf(v))
@@ -128,7 +128,7 @@ func (n *Node) trouble() string {
 	if cause != "" && lag != "" {
 		return cause + "; " + lag
 	}
-	return cmp.Or(cause, lag, n.observerTrouble(), n.formerSelfTrouble())
+	return cmp.Or(cause, lag, n.observerTrouble())
 }
 
 // observerTrouble reports a voter that is configured as an observer.
