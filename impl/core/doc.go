@@ -13,13 +13,14 @@
 //	}
 //
 // The package has no clock, randomness, file, socket, goroutine or lock: time is
-// an argument, random timeouts come from [Config.Seed]. It holds no record bytes,
-// only where the log starts and ends, its flushed end, where each epoch starts, and
-// which snapshots there are. It does not know cluster ids, addresses, formats or
-// checksums: the driver checks those before it hands a message over.
+// an argument, random timeouts come from [Config.Seed]. It holds record bytes only
+// while an append is queued. Of the log it knows the start, the end, the flushed end,
+// where each epoch starts, and which snapshots there are. It does not know cluster ids,
+// addresses, formats or checksums: the driver checks those before it hands a message over.
 //
-// An action of the specification is one function of that name. Each ends in finish (events.go), which stores the
-// election state, records the action, and only then sends its message. docs/replica.md follows one commit through them.
+// An action of the specification is one function, mostly of that name. It ends in finish (events.go), which stores the
+// election state, records the action, and only then sends its message. AbandonSnapshot has no event of its own.
+// docs/replica.md follows one commit through them.
 //
 // # Files
 //

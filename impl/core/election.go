@@ -1,6 +1,6 @@
 package core
 
-// Votes and pre-votes (KIP-595, KIP-996). A pre-vote asks whether a vote would be granted, and changes nobody's epoch, so a
+// Votes and pre-votes (KIP-595, KIP-996). A pre-vote asks whether a vote would be granted, and begins no new epoch, so a
 // voter that cannot win disturbs no leader. roles.go has the transitions, and quorum.go the rule for each role.
 //
 // Invariants:

@@ -62,7 +62,14 @@ package core
 // All this only chooses when timers fire, which the specification leaves open. The messages are Kafka's, and the other
 // voters need not follow the same rule. docs/availability.md has the measured times.
 
-// suspicion is a follower's evidence that its leader is lost. It ends with a new leader, or when the leader serves a fetch.
+// suspicion is a follower's evidence that its leader is lost. It changes in these ways:
+//
+//	event                                          effect
+//	a sign that counts (loseLeader)                it begins anew, active and with that sign
+//	a pre-vote begins (becomeProspective)          it is active, and keeps its sign, which is noSign after a mere timeout
+//	a request to the leader fails (requestFailed)  failedAgain is set
+//	the leader serves a fetch (leaderResponded)    it ends
+//	the epoch or the leader changes                it ends
 type suspicion struct {
 	// active is set after a sign or a fetch timeout.
 	active bool
@@ -128,7 +135,9 @@ func (r *Replica) loseLeader(why sign, delay Ticks) {
 	r.suspicion = suspicion{active: true, sign: why}
 	at := min(r.follow.deadline, r.now+delay)
 	if r.rejectsPreVotes() && at > r.now {
-		r.becomeProspective() // the specification's only way to forget the last fetch; no request is sent
+		// The follower must forget its last fetch to grant pre-votes. The specification's only way to do that is a pre-vote of
+		// its own, so it begins one, which standAt abandons before any request is sent.
+		r.becomeProspective()
 	}
 	r.standAt(at)
 }

@@ -50,7 +50,8 @@ type followerState struct {
 	// fetched is set once the leader has answered a fetch, since this replica last became its Follower. With
 	// GrantPreVoteAfterEnd, its resignation clears it.
 	fetched bool
-	// mayBeRemoved makes a voter send its next fetch to a bootstrap server, because it may have missed its removal.
+	// mayBeRemoved makes a voter send its next fetch to any peer that mayAsk admits, such as a bootstrap server, because it
+	// may have missed its removal. Each pre-vote that nobody answers sets it again.
 	mayBeRemoved bool
 }
 

@@ -40,7 +40,7 @@ type Config struct {
 // DeleteOld, ReadChunkAhead, Records, NoteCommitted and RestoreFiles may be called concurrently with other methods.
 //
 // Between two calls of Apply, the log has the start and the end that the core has, and is flushed at least as far as the
-// core believes. check verifies that for each event.
+// core believes. check verifies the bounds for each event, and the flush for each that reports durable records.
 type Driver struct {
 	cfg  Config
 	node event.Node

@@ -176,3 +176,13 @@ func isStatic(c *config.Config) bool {
 
 // TLS reads the keys and certificates that a configuration names.
 func TLS(s config.SSL) (*ssl.TLS, error) { return s.Load() }
+
+// observes reports whether the node is not a static voter. It may still be a voter of a dynamic quorum.
+func (o *options) observes() bool { return o.file != nil && !o.file.IsVoter() }
+
+// stuck returns how long a step may take before the node counts as hung. That is longer than
+// [node.StepsWithin], and longer than its peers would wait.
+func (o *options) stuck() time.Duration {
+	ticks := 2*max(o.node.Core.ElectionTimeout, 1000) + max(o.node.Core.FetchTimeout, 2000)
+	return 3 * time.Duration(ticks) * time.Millisecond
+}

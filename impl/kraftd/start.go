@@ -3,7 +3,7 @@
 // Begin with [Start]. flags.go parses the command line, and config.go maps a configuration onto a node.
 // autoformat.go, emptied.go and directories.go prepare the log directories. discover.go, clusterid.go and register.go join the
 // cluster. voting.go reports whether the node votes, and access.go applies dynamic stores and limits.
-// certificates.go warns of certificates that expire.
+// certificates.go warns of certificates that expire, and observer.go follows the replica's states.
 // program.go has the steps of each start, which package supervisor calls, and http.go the probes.
 package kraftd
 
@@ -20,10 +20,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/impl/controller"
-	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/internal/supervisor"
-	"github.com/quorate/quorate/impl/metrics"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/internal/shared/cmdline"
 )
@@ -90,6 +88,7 @@ func (o *options) run(log *slog.Logger, signals <-chan os.Signal, stdout io.Writ
 	}
 	s := supervisor.New(&o.node, p, o.directories()...)
 	p.supervisor = s
+	// New has replaced the host by one that keeps sockets and locks between starts. Only now may the configuration be copied.
 	if o.file != nil {
 		o.file.Host = o.node.Host
 	}
@@ -118,9 +117,6 @@ func (o *options) run(log *slog.Logger, signals <-chan os.Signal, stdout io.Writ
 	return s.Err()
 }
 
-// observes reports whether the node is not a static voter. It may still be a voter of a dynamic quorum.
-func (o *options) observes() bool { return o.file != nil && !o.file.IsVoter() }
-
 // awaitStop waits at most stopTimeout for a clean stop; a leader resigns. A further SIGINT ends the wait. A further
 // SIGTERM does not, since timeout(1) and process managers send it to both the process and its group.
 func awaitStop(done <-chan struct{}, signals <-chan os.Signal) error {
@@ -137,13 +133,6 @@ func awaitStop(done <-chan struct{}, signals <-chan os.Signal) error {
 			return ErrStopTimeout
 		}
 	}
-}
-
-// stuck returns how long a step may take before the node counts as hung. That is longer than
-// [node.StepsWithin], and longer than its peers would wait.
-func (o *options) stuck() time.Duration {
-	ticks := 2*max(o.node.Core.ElectionTimeout, 1000) + max(o.node.Core.FetchTimeout, 2000)
-	return 3 * time.Duration(ticks) * time.Millisecond
 }
 
 // reload reads keys and certificates again on each signal, until the channel is closed. Changed files
@@ -180,34 +169,4 @@ func (o *options) advise(err error) error {
 	}
 	return fmt.Errorf("%w. Nothing was changed. Restore the previous value of %s. To change the voters, you "+
 		"need a dynamic quorum, where kraftd quorum add-controller adds one voter at a time (docs/recovery.md)", err, where)
-}
-
-// observer passes states to the metrics, and logs changes of the replica's role.
-type observer struct {
-	tracker *metrics.Tracker
-	roles   *roleLog
-	last    node.State
-	// zero and voter, if not nil, record that the zero checkpoint is gone and that the node has become
-	// a voter.
-	zero  func()
-	voter func(node.State)
-	// zeroChecked is the log start at the last call of zero.
-	zeroChecked core.Offset
-}
-
-// Stepped implements [node.Observer].
-func (o *observer) Stepped(began, ended time.Time, s node.State) {
-	o.tracker.Stepped(began, ended, s)
-	if s.Role != o.last.Role || s.Epoch != o.last.Epoch || s.Leader != o.last.Leader {
-		o.roles.add(s)
-	}
-	// The recording must first show the start of the state machine, which happens in another goroutine.
-	if o.zero != nil && s.LogStart != o.zeroChecked && s.Applied > 0 {
-		o.zeroChecked = s.LogStart
-		o.zero()
-	}
-	if o.voter != nil {
-		o.voter(s)
-	}
-	o.last = s
 }

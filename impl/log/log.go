@@ -101,7 +101,7 @@ type EpochStart struct {
 	StartOffset int64
 }
 
-// Log is an open log. A single goroutine, the writer, calls the Append methods and TruncateTo. Flush may run
+// Log is an open log. A single goroutine, the writer, calls the Append methods, TruncateTo and Close. Flush may run
 // concurrently in another goroutine, so that the next batch is written while the previous one is flushed. All other
 // methods are safe for concurrent use.
 //

@@ -29,8 +29,11 @@ type localReads struct {
 	// acknowledged is 0 unless a write has returned before the machine had applied it. Only a query that has waited for
 	// its current value clears it.
 	acknowledged atomic.Int64
-	// lostBelow is an offset beyond the commits that a first start with a floor may have lost. It begins as the floor's offset,
-	// and is 0 once a query has raised acknowledged to it.
+	// lostBelow is 0 unless the node has started with a floor. Every commit that it may have lost lies below this offset, so
+	// queries fail until its log has committed that far.
+	//
+	// For example, it begins as 120, the offset of the floor. If the leader's log ends at 110, noteRefill lowers it to that. When
+	// the node learns that 110 is committed, a query raises acknowledged to 110, and sets lostBelow to 0.
 	lostBelow atomic.Int64
 }
 
@@ -65,11 +68,9 @@ func (n *Node) QueryStale(query []byte) ([]byte, error) {
 	}
 	defer n.callers.end()
 	if n.local.lostBelow.Load() > 0 {
-		n.local.noteRefill(n.node.State())
-		if !n.acknowledge(n.local.lostBelow.Load()) {
-			return nil, n.withTrouble(fmt.Errorf("%w: the node has not fetched its lost records again, or their commit", ErrBusy))
+		if err := n.checkRefilled(); err != nil {
+			return nil, err
 		}
-		n.local.lostBelow.Store(0)
 	}
 	acknowledged := n.local.acknowledged.Load()
 	if n.local.replayed.Load() && acknowledged == 0 {
@@ -94,6 +95,16 @@ func (n *Node) QueryStale(query []byte) ([]byte, error) {
 		return nil, fmt.Errorf("%w: the state machine has not returned from %s", ErrBusy, cmp.Or(n.machine.Call(), "a call"))
 	}
 	return answerQuery(view, query)
+}
+
+// checkRefilled fails until the log has committed what the node may have lost. It then makes queries wait for those records.
+func (n *Node) checkRefilled() error {
+	n.local.noteRefill(n.node.State())
+	if !n.acknowledge(n.local.lostBelow.Load()) {
+		return n.withTrouble(fmt.Errorf("%w: the node has not fetched its lost records again, or their commit", ErrBusy))
+	}
+	n.local.lostBelow.Store(0)
+	return nil
 }
 
 // awaitOwn waits until local reads include the commands that the leader's machine had at an offset. If this node's

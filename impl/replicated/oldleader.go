@@ -29,7 +29,24 @@ type exportRequest struct {
 	Need, End int64
 }
 
-type exportHeader struct{ Index, ResultsFrom int64 }
+// exportHeader describes the exported state.
+type exportHeader struct {
+	// Index is that of the last command in the state.
+	Index int64
+	// ResultsFrom is the offset from which the state has the results of its commands.
+	ResultsFrom int64
+}
+
+// check refuses a state that cannot stand for the requested checkpoint.
+func (h exportHeader) check(q exportRequest) error {
+	switch {
+	case h.Index < q.Need:
+		return errors.New("its state is older than the checkpoint")
+	case h.ResultsFrom > q.End: // the replay after the checkpoint would need results that the state has dropped
+		return errors.New("it has a newer checkpoint")
+	}
+	return nil
+}
 
 // stageFromLeader makes sure that the node durably has a state for a checkpoint, which needs an index.
 func (n *Node) stageFromLeader(ctx context.Context, r node.SnapshotReader, need int64) error {
@@ -83,8 +100,8 @@ func (n *Node) pull(ctx context.Context, id core.ReplicaID, addr string, q expor
 	if err == nil {
 		err = json.Unmarshal(chunk, &header)
 	}
-	if err == nil && (header.Index < q.Need || header.ResultsFrom > q.End) {
-		err = errors.New("it has a newer checkpoint")
+	if err == nil {
+		err = header.check(q)
 	}
 	if err == nil {
 		err = stage(fileSystem(&n.cfg), path.Join(n.cfg.Dir, stateDir), header.Index, header.ResultsFrom, func(w io.Writer) error {

@@ -37,7 +37,7 @@ func (e *ShortSourceError) Error() string {
 // source is the directory from which a node is restored, and the end of its log. It is zero for any other node.
 type source struct {
 	dir string
-	end int64
+	end int64 // 0 until the log has been copied
 }
 
 // ErrLoss means that the directory in [Config].Restore has lost commands, or cannot tell where its log ended.
@@ -92,17 +92,10 @@ func (s source) check(index int64) error {
 func (c *Config) restore(ctx context.Context, cfg node.Config, index int64) (source, error) {
 	cfg.FS, cfg.ClusterID = cancelableFS{fileSystem(&cfg), ctx}, "" // with a file system, Apply does not lock again
 	options := recovery.Options{From: []string{c.Restore}, Voters: []node.Voter{{ID: cfg.ID, Addr: c.Addr}}, AcceptLoss: c.AcceptLoss}
-	if index > 0 { // a machine that is ahead of the source is refused before anything is written
-		plan, err := recovery.NewPlan(cfg, options)
-		if err == nil {
-			err = source{c.Restore, sourceEnd(plan)}.check(index)
-		} else if plan != nil { // Apply refuses too
-			err = nil
-		}
-		if err != nil {
-			return source{}, err
-		}
+	if err := c.checkNotAhead(cfg, options, index); err != nil {
+		return source{}, err
 	}
+	// The file must exist before the first write, but the log's end is known only after the last. So it is saved twice.
 	if err := (source{dir: c.Restore}).save(cfg.FS, c.Dir); err != nil {
 		return source{}, err
 	}
@@ -125,6 +118,21 @@ func (c *Config) restore(ctx context.Context, cfg node.Config, index int64) (sou
 		err = fmt.Errorf("%s: use another backup, or another node's directory", problem)
 	}
 	return source{}, fmt.Errorf("restore %s: %w", c.Restore, err)
+}
+
+// checkNotAhead refuses a machine that is ahead of the source, before anything is written.
+func (c *Config) checkNotAhead(cfg node.Config, options recovery.Options, index int64) error {
+	if index <= 0 {
+		return nil
+	}
+	plan, err := recovery.NewPlan(cfg, options)
+	switch {
+	case err == nil:
+		return source{c.Restore, sourceEnd(plan)}.check(index)
+	case plan != nil: // recovery.Apply will refuse for the same reason, and restore rewords that error
+		return nil
+	}
+	return err
 }
 
 // sourceEnd returns where the log of Config.Restore ends. A plan lists the node's own copy first.

@@ -21,6 +21,13 @@ import (
 //   - Each attempt raises the session's floor to its first command. A delayed copy of an earlier one is then ignored.
 //   - An attempt stops before a command that has failed in doubt, so the floor passes that before a later one runs.
 //   - An Apply that waits for the stream gets that guarantee from a fence.
+//
+// For example, commands 5 to 7 are sent and get no response, and the caller of 6 gives up. That is a gap: a delayed copy could still
+// execute 6, so unfenced becomes 7. The next attempt sends only 5, and the one after it 7 with the floor 7, which rules 6 out. If
+// nothing followed 6, an Apply would first commit a fence: an empty record that raises the floor.
+//
+// So unfenced returns to 0 once no delayed copy can run: a fence or a later command has been committed, or the session has ended.
+// streamsize.go has the tuning.
 
 // maxStreamBytes bounds a batch.
 const maxStreamBytes = session.MaxCommand
@@ -159,33 +166,6 @@ func (s *stream) fill(b *streamBatch, first *entry) {
 		s.nextSeq++
 		b.entries = append(b.entries, e)
 		b.waiting++
-	}
-}
-
-// batchLimit returns the most commands to send at once. A long batch saves only round trips. It commits the machine to
-// more work than was measured, and every replica keeps all of its results.
-func (s *stream) batchLimit() int {
-	const usual, distantTrip = maxCallRequests - 1, 20 * time.Millisecond
-	if s.trip < distantTrip {
-		return usual
-	}
-	return min(max(maxStreamBytes/max(s.resultBytes, 1), usual), maxLongCall)
-}
-
-// measure updates the slowdown. Without it, Submit would accept commands that reach the machine as their callers give up.
-func (s *stream) measure(b *streamBatch, took time.Duration) {
-	const maxSlowdown = 16 // the time may include an election
-	work := time.Duration(len(b.entries)) * s.n.cost()
-	trip := s.n.window.Trip()
-	took -= max(0, trip-work/2) // the first batches are shorter than the window will allow, and so spend more time in transit
-	slowdown := min(float64(took)/float64(max(work, 1)), maxSlowdown)
-	// A small batch, or one that the window has not limited, says little about the machine.
-	machineIsLimit := b.ticket.Full() && trip > 0 && work >= flow.Backlog/4
-	if slowdown < s.slowdown {
-		const batchesToFall = 16
-		s.slowdown -= (s.slowdown - slowdown) / batchesToFall // one quick batch must not admit a long queue
-	} else if machineIsLimit {
-		s.slowdown = slowdown
 	}
 }
 

@@ -27,7 +27,8 @@ const (
 // after a later Submit or Apply of this Node has.
 //
 // The future fails at once with ErrBusy if 10,000 commands or 32 MiB are pending, or if the machine would need
-// more than five seconds for them, or more than half of the time until ctx ends.
+// more than five seconds for them, or more than half of the time until ctx ends. One command is always
+// accepted if none is pending.
 func (n *Node) Submit(ctx context.Context, command []byte) *Future {
 	if err := checkSize(command); err != nil {
 		return failedFuture(err)
@@ -73,11 +74,27 @@ type entry struct {
 
 // watch waits for the end of the context of consecutive entries. The stream's lock guards it.
 type watch struct {
-	// ctx has a lender only while it is registered or unregistered, since any entry may end first.
+	// ctx ends with the entries' context. A caller's context may be used only until its call has ended (borrow.go), and any
+	// entry may end first. So ctx calls one only within start and cancel, and then that of an entry that has not ended.
 	ctx     borrowedContext
 	entries []*entry
 	waiting int // those that have not ended
 	stop    func() bool
+}
+
+// start arranges for a call of ended when the context of the first entry ends.
+func (w *watch) start(ctx context.Context, ended func()) {
+	w.ctx.init(ctx)
+	w.stop = context.AfterFunc(&w.ctx, ended)
+	w.ctx.giveBack()
+}
+
+// cancel undoes start, with the context of the entry that ends last.
+func (w *watch) cancel(ctx context.Context) {
+	w.ctx.lend(ctx)
+	w.stop()
+	w.ctx.giveBack()
+	w.entries = nil
 }
 
 // accepts reports whether another submission stays within the limits. The caller holds the lock.
@@ -140,9 +157,7 @@ func (s *stream) watchContext(e *entry) {
 	isActive := w != nil && w.waiting > 0
 	if !isActive || w.ctx.done != e.ctx.Done() || len(w.entries) == maxCallRequests {
 		w = new(watch)
-		w.ctx.init(e.ctx)
-		w.stop = context.AfterFunc(&w.ctx, func() { s.giveUp(w) })
-		w.ctx.giveBack()
+		w.start(e.ctx, func() { s.giveUp(w) })
 	}
 	s.watch, e.watch = w, w
 	w.entries = append(w.entries, e)
@@ -194,10 +209,7 @@ func (s *stream) end(e *entry) {
 	if w := e.watch; w != nil {
 		w.waiting--
 		if w.waiting == 0 {
-			w.ctx.lend(e.ctx)
-			w.stop()
-			w.ctx.giveBack()
-			w.entries = nil
+			w.cancel(e.ctx)
 		}
 	}
 	if b := e.batch; b != nil {

@@ -1,5 +1,9 @@
 package kraft
 
+// The fetch, which replicates the log and acknowledges it. Four calls in this file are no part of that, and a first reading may skip
+// them: heard restarts a timer (timers.go), answerPipelined serves a.From > 0 (ext_pipeline.go), and lowerFloor and dropFloor concern
+// a repaired log (ext_floor.go). TakesLate is false unless a mutation sets it, so only then can a replica that is no follower go on.
+
 // SendFetch asks the leader for the records after the follower's log. That acknowledges the whole log, so all of it
 // must be durable (KAFKA-10533). A replica without a leader, and an observer whose leader does not respond, fetch
 // from any known replica to find the leader. KIP-595 "Fetch"; KafkaRaftClient.buildFetchRequest.

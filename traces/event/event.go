@@ -11,8 +11,8 @@ package event
 // refuses any other.
 const Version = 1
 
-// Event is one action of one node. Its fields are observed on the wire and in the files, not taken from the code's
-// internal state. An event must be written to the operating system before its messages leave the node.
+// Event is one action of one node. Its state comes from the replica, and the driver checks the log's bounds and the saved
+// election against the files. An event must be written to the operating system before its messages leave the node.
 type Event struct {
 	Node Node
 	// Inc numbers the incarnations of the node's process, from 1.

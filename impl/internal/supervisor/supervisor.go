@@ -8,8 +8,15 @@
 // Each start takes the same steps, and skips the phases that it does not need. A start that meets a shortage of space or
 // descriptors is repeated.
 //
-// The supervisor keeps the sockets and the locks that the phases have opened (holdings.go). Whenever no replica serves, a
-// [node.Standby] does, with the same access rules. creation.go has the phase empty, and discovery.go the next.
+// Invariants:
+//
+//   - At most one node runs, and its successor starts only once it is done. So no repair changes the files of a running node.
+//   - The sockets and the locks stay open from the phase that first opens them until finish (holdings.go). So no other process
+//     takes the port or the directory between two nodes.
+//   - The sockets are lent to one user at a time: the node, a repair that serves its intact data, or else a [node.Standby],
+//     which has the same access rules.
+//
+// creation.go has the phase empty, and discovery.go the next.
 // founder.go refuses to start a second first voter, and files.go lists the files that decide a start.
 // In every phase, guard.go stops a node whose path has come to lead to another formatted directory. If that is an old copy,
 // oldcopy.go keeps the process from exiting.
@@ -255,14 +262,23 @@ func (s *Supervisor) use(n *node.Node, repaired bool) {
 	}
 }
 
-// finish frees the sockets and the locks.
-func (s *Supervisor) finish(err error) {
-	interrupted := errors.Is(err, context.Canceled) || needsRestart(err) // the next process repairs the directory
-	if cause := context.Cause(s.closing); cause != nil && interrupted {
-		if err = cause; cause == node.ErrStopped {
-			err = nil
-		}
+// unlessClosed returns the reason for closing in place of an error that merely shows that closing has interrupted a start or a
+// repair. The next process repairs the directory. The result is nil if the user has asked for an orderly stop.
+func (s *Supervisor) unlessClosed(err error) error {
+	cause := context.Cause(s.closing)
+	wasInterrupted := errors.Is(err, context.Canceled) || needsRestart(err)
+	switch {
+	case cause == nil || !wasInterrupted:
+		return err
+	case cause == node.ErrStopped:
+		return nil
 	}
+	return cause
+}
+
+// finish frees the sockets and the locks, and publishes the final error.
+func (s *Supervisor) finish(err error) {
+	err = s.unlessClosed(err)
 	s.closeStandby()
 	s.held.release()
 	for _, w := range s.watchers {

@@ -12,21 +12,26 @@ import (
 
 // Verifier finds the ways in which an event is a step of its replica in the specification.
 type Verifier struct {
-	Members  *Members
-	Ctx      kraft.Ctx
-	outbox   kraft.Outbox
-	Outcomes []Outcome // the results
+	// The run.
+	Members *Members
+	Ctx     kraft.Ctx
+	Kafka   *Kafka // nil unless the replicas are Kafka's
 	// Omitted describes the unlogged data. Free lists the nodes that may take hidden steps of any kind.
-	Omitted   Omitted
-	Kafka     *Kafka // nil unless the replicas are Kafka's
-	Free      [kraft.MaxReplicas]bool
-	Begins    [kraft.MaxReplicas]*event.Event // each node's Attach event, if it has one
-	flushTo   int64                           // end offset of a flush whose event omits it; 0 means the log end
-	AnyDisk   bool                            // try a lost disk even if it is not needed
-	Tolerated map[Tolerated]int
-	Quiet     bool // do not count tolerated differences
+	Omitted Omitted
+	Free    [kraft.MaxReplicas]bool
+	Begins  [kraft.MaxReplicas]*event.Event // each node's Attach event, if it has one
+
+	// The current attempt.
+	AnyDisk bool // try a lost disk even if it is not needed
+	Quiet   bool // do not count tolerated differences
 	// Misaddressed is set if the request being handled names another replica, which the response must say.
 	Misaddressed bool
+	flushTo      int64 // end offset of a flush whose event omits it; 0 means the log end
+	outbox       kraft.Outbox
+
+	// The results.
+	Outcomes  []Outcome
+	Tolerated map[Tolerated]int
 }
 
 // Act takes an action of a replica, and reports whether it was enabled.
@@ -63,28 +68,28 @@ func (v *Verifier) Apply(w *View, n int, base *kraft.Replica, first bool, e *eve
 		v.Kafka.begin(n, base, first, e)
 	}
 	switch {
-	case e.Attach != nil || e.Detach != nil: // nothing happens
+	case e.Attach != nil || e.Detach != nil: // a recording begins or ends, which is no step
 		before := c.N
 		v.State(c, base, &e.State)
 		if c.N == before {
 			*v.outcome() = Outcome{Replica: *base, Stutter: true, Read: w.Reading[n]}
 		}
-	case first && (e.Action == kraft.ActionRestart.String() || e.Action == ""):
+	case first && (e.Action == kraft.ActionRestart.String() || e.Action == ""): // the crash before it has no event
 		v.restart(w, n, base, e, c)
-	case first:
+	case first: // an incarnation can begin with nothing else
 		Same(c, "action", kraft.ActionRestart.String(), e.Action)
-	case w.OmittedSend[n]:
+	case w.OmittedSend[n]: // only a crash explains a message that was never sent
 		c.Differ("send", "the message of the previous event", "nothing, but the incarnation continues")
-	case v.Kafka.namesLeader(e):
+	case v.Kafka.namesLeader(e): // a response of Kafka that the specification lacks
 		v.learnLeader(base, e, c)
-	case servesOutsider(e):
+	case servesOutsider(e): // the sender is no replica of the run, so its fetch must change nothing
 		if v.unchanged(c, w, n, base, e) {
 			v.Tolerate(OutsiderFetched)
 		}
 	default:
 		was := len(v.Outcomes)
 		v.attemptOne(w, n, base, e, c)
-		if len(v.Outcomes) == was {
+		if len(v.Outcomes) == was { // the replica may first have abandoned a snapshot, which has no event
 			v.abandoned(w, n, base, e)
 		}
 	}

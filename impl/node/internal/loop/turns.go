@@ -6,8 +6,8 @@ import "github.com/quorate/quorate/impl/node/internal/lifecycle"
 //
 // A goroutine that brings a message takes the stepper if it is there, runs the step, and puts it back. So a fetch is read,
 // counted and answered without waking another goroutine. If the stepper is taken, the goroutine queues its input and
-// returns. Clients never take a turn: a step can block on the disk, and a client must not wait beyond its context. They
-// leave their operations to two workers, which also serve the timer.
+// returns. Appends and reads never take a turn: a step can block on the disk, and a client must not wait beyond its context.
+// Two workers run them, and also serve the timer. A caller that has written a snapshot does take a turn, to report it.
 //
 // No input is left waiting, because each side changes first, and looks second:
 //

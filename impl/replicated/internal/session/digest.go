@@ -6,6 +6,9 @@ import (
 	"github.com/cespare/xxhash/v2"
 )
 
+// Replicas that have applied the same log must have the same digest, so a difference shows a machine that is not deterministic.
+// The hashes of sessions and results are added up, which makes the digest independent of the order in which they are visited.
+
 // digestPatience is how long a digest waits for running queries. Nodes compare digests at the same
 // offsets, so one that cannot be taken now is left to a later one of those.
 const digestPatience = 2 * time.Millisecond
@@ -17,6 +20,7 @@ func (m *Machine) StateDigest() (hash uint64, size int64) {
 	if !ok {
 		return 0, -1
 	}
+	// Queries can hold the machine in two ways: beside commands, which the pause ends, or with the guard's lock.
 	idle, resume := m.PauseQueries()
 	defer resume()
 	select {
