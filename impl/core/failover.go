@@ -69,7 +69,7 @@ package core
 //	a pre-vote begins (becomeProspective)          it is active, and keeps its sign, which is noSign after a mere timeout
 //	a request to the leader fails (requestFailed)  failedAgain is set
 //	the leader serves a fetch (leaderResponded)    it ends
-//	the epoch or the leader changes                it ends
+//	it follows a new leader or epoch, or leads     it ends
 type suspicion struct {
 	// active is set after a sign or a fetch timeout.
 	active bool

@@ -51,7 +51,7 @@ type followerState struct {
 	// GrantPreVoteAfterEnd, its resignation clears it.
 	fetched bool
 	// mayBeRemoved makes a voter send its next fetch to any peer that mayAsk admits, such as a bootstrap server, because it
-	// may have missed its removal. Each pre-vote that nobody answers sets it again.
+	// may have missed its removal. In a dynamic quorum, each pre-vote for which votersMayBeGone holds sets it again.
 	mayBeRemoved bool
 }
 

@@ -32,8 +32,9 @@ type localReads struct {
 	// lostBelow is 0 unless the node has started with a floor. Every commit that it may have lost lies below this offset, so
 	// queries fail until its log has committed that far.
 	//
-	// For example, it begins as 120, the offset of the floor. If the leader's log ends at 110, noteRefill lowers it to that. When
-	// the node learns that 110 is committed, a query raises acknowledged to 110, and sets lostBelow to 0.
+	// For example, it begins as 120, the offset of the floor. If the log reaches the floor by a record of a later epoch, and ends
+	// at 110, noteRefill lowers it to that. When the node learns that 110 is committed, a query
+	// raises acknowledged to 110, and sets lostBelow to 0.
 	lostBelow atomic.Int64
 }
 

@@ -95,10 +95,11 @@ func (c *Config) restore(ctx context.Context, cfg node.Config, index int64) (sou
 	if err := c.checkNotAhead(cfg, options, index); err != nil {
 		return source{}, err
 	}
-	// The file must exist before the first write, but the log's end is known only after the last. So it is saved twice.
+	// The file must exist before the first write. It is saved again with the end that Apply reports.
 	if err := (source{dir: c.Restore}).save(cfg.FS, c.Dir); err != nil {
 		return source{}, err
 	}
+	// The state of a machine on disk lies beside the log, so package recovery does not copy it.
 	if err := copyStaged(cfg.FS, c.Restore, c.Dir); err != nil {
 		return source{}, fmt.Errorf("restore %s: %w", c.Restore, err)
 	}

@@ -37,7 +37,8 @@ type Status struct {
 	// Applied is the log offset up to which this node's machine has applied commands.
 	Applied int64
 	// Trouble explains why the node has no leader or does not catch up, once that is known. It also reports a
-	// machine that is stalled, a snapshot that has failed, and why all recent writes or reads have timed out.
+	// machine that is stalled, a snapshot that has failed, why all recent writes or reads have timed out, and a voter that has
+	// this node's id and address but another directory.
 	Trouble string
 }
 

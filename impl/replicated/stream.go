@@ -26,8 +26,8 @@ import (
 // execute 6, so unfenced becomes 7. The next attempt sends only 5, and the one after it 7 with the floor 7, which rules 6 out. If
 // nothing followed 6, an Apply would first commit a fence: an empty record that raises the floor.
 //
-// So unfenced returns to 0 once no delayed copy can run: a fence or a later command has been committed, or the session has ended.
-// streamsize.go has the tuning.
+// So unfenced returns to 0 once no delayed copy can run: a fence or a later command has been committed, the command's own
+// response has arrived, or the session has ended. streamsize.go has the tuning.
 
 // maxStreamBytes bounds a batch.
 const maxStreamBytes = session.MaxCommand
@@ -95,7 +95,7 @@ func (s *stream) unlocked(wait func()) {
 }
 
 // fence raises the floor past all commands so far, for a waiting Apply. Its record has a number below its floor, so
-// no version executes it.
+// no version executes it, and every machine answers it with ErrSession. That error therefore shows the commit.
 func (s *stream) fence(waiting *entry) {
 	record := session.AppendCommandRecord(nil, session.Header{ID: s.session, Floor: s.nextSeq}, nil)
 	var err error
@@ -115,7 +115,7 @@ func (s *stream) sendBatch(first *entry) {
 	var err error
 	if !s.admit(b, first) {
 		ctx, giveBack := borrow(first.ctx)
-		giveBack() // the entry may end during the wait
+		giveBack() // the entry may end during the wait, so ctx must keep only its deadline and its Done channel
 		s.unlocked(func() { b.ticket, err = s.n.enter(ctx, size, time.Time{}) })
 	}
 	if err != nil {
@@ -174,7 +174,8 @@ func (e *entry) needsResponse() bool { return !e.ended && !e.executed }
 // isGap reports whether a command has failed, although a delayed attempt may still execute it.
 func (e *entry) isGap() bool { return e.ended && e.inDoubt && !e.executed }
 
-// send repeats a batch until none of its commands needs a response.
+// send repeats a batch until none of its commands needs a response. It holds the lock only during an attempt, since retry waits
+// between them.
 func (s *stream) send(b *streamBatch) error {
 	s.mu.Unlock()
 	defer s.mu.Lock()

@@ -1,8 +1,11 @@
 package kraft
 
-// The fetch, which replicates the log and acknowledges it. Four calls in this file are no part of that, and a first reading may skip
-// them: heard restarts a timer (timers.go), answerPipelined serves a.From > 0 (ext_pipeline.go), and lowerFloor and dropFloor concern
-// a repaired log (ext_floor.go). TakesLate is false unless a mutation sets it, so only then can a replica that is no follower go on.
+// The fetch, which replicates the log and acknowledges it. A follower appends only after the leader has confirmed the offset and the
+// epoch at which its log ends. So two logs that have the same epoch at an offset are equal up to that offset.
+//
+// Four calls in this file are no part of that, and a first reading may skip them: heard restarts a timer (timers.go), answerPipelined
+// serves a.From > 0 (ext_pipeline.go), and lowerFloor and dropFloor concern a repaired log (ext_floor.go). TakesLate is false unless
+// a mutation sets it, so only then does HandleFetchResponse continue for a replica that is no follower.
 
 // SendFetch asks the leader for the records after the follower's log. That acknowledges the whole log, so all of it
 // must be durable (KAFKA-10533). A replica without a leader, and an observer whose leader does not respond, fetch

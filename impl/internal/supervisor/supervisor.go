@@ -12,7 +12,7 @@
 //
 //   - At most one node runs, and its successor starts only once it is done. So no repair changes the files of a running node.
 //   - The sockets and the locks stay open from the phase that first opens them until finish (holdings.go). So no other process
-//     takes the port or the directory between two nodes.
+//     takes the port or the directory between two nodes, unless the lock file is lost.
 //   - The sockets are lent to one user at a time: the node, a repair that serves its intact data, or else a [node.Standby],
 //     which has the same access rules.
 //
@@ -163,7 +163,7 @@ func (s *Supervisor) run(n *node.Node) error {
 			n.Close()
 		}
 	})()
-	s.held.awaitSockets()
+	s.held.awaitSockets()                // a node closes its sockets when it begins to stop
 	s.report(Status{Why: "is stopping"}) // that may take long, as for a last snapshot before a repair
 	<-n.Done()
 	return s.program.Ended(n, n.Err())
@@ -263,7 +263,7 @@ func (s *Supervisor) use(n *node.Node, repaired bool) {
 }
 
 // unlessClosed returns the reason for closing in place of an error that merely shows that closing has interrupted a start or a
-// repair. The next process repairs the directory. The result is nil if the user has asked for an orderly stop.
+// repair. The next process repairs the directory. That reason is nil after an orderly stop.
 func (s *Supervisor) unlessClosed(err error) error {
 	cause := context.Cause(s.closing)
 	wasInterrupted := errors.Is(err, context.Canceled) || needsRestart(err)

@@ -62,7 +62,8 @@ type Outcome struct {
 }
 
 // Apply adds to v.Outcomes each way in which event e of node n is a step from base. If there is none, c holds the
-// differences. first is set for the first event of an incarnation.
+// differences. first is set for the first event of an incarnation. w has the state outside that replica. c.N counts the
+// differences, so a comparison has succeeded if that has not grown.
 func (v *Verifier) Apply(w *View, n int, base *kraft.Replica, first bool, e *event.Event, c *Comparison) {
 	if v.Kafka != nil {
 		v.Kafka.begin(n, base, first, e)

@@ -20,7 +20,7 @@ func (m *Machine) StateDigest() (hash uint64, size int64) {
 	if !ok {
 		return 0, -1
 	}
-	// Queries can hold the machine in two ways: beside commands, which the pause ends, or with the guard's lock.
+	// Queries can hold the machine in two ways: beside commands, which the pause holds back, or with the guard's lock.
 	idle, resume := m.PauseQueries()
 	defer resume()
 	select {
