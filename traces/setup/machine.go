@@ -14,6 +14,7 @@ import (
 
 // begin validates the start of the state machine.
 func (v *validator) begin(_ *node, s *state, e *event.Event) {
+	s.older = nil // the replica has opened its log, which makes the latest snapshot durable
 	if e.Snap == nil {
 		agree(e.Action, "snapshot", s.snapshot, 0)
 	} else {

@@ -124,7 +124,10 @@ func (v *validator) find(s *state, f *event.Found) {
 func (v *validator) findSnapshot(s *state, f *event.Found) {
 	id := v.cluster(f.SnapID)
 	all := append(slices.Clone(s.older), taken{s.snapshot, s.base, s.baseIDs})
-	s.log, s.submitted, s.older, s.loaded = nil, 0, nil, 0
+	s.log, s.submitted, s.loaded = nil, 0, 0
+	// The previous process may not have flushed the name of this snapshot. A power failure can then bring back an older one,
+	// until the replica opens its log.
+	s.older = slices.DeleteFunc(slices.Clone(all), func(t taken) bool { return t.end >= f.Snapshot })
 	s.base, s.baseIDs, s.snapshot = bootstrap.Image{}, clusterid.Image{}, f.Snapshot
 	if f.Snapshot == 0 {
 		if !slices.ContainsFunc(all, func(t taken) bool { return t.end == 0 }) && s.zeroKnown {

@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -69,4 +70,40 @@ func TestZeroIsGoneOnlyBesideASnapshot(t *testing.T) {
 		require.Nil(t, validate(20, exitsEarly))
 		require.Contains(t, validate(0, exitsEarly).Text(), "zero checkpoint")
 	}
+}
+
+// A process can end between renaming a snapshot and flushing its directory. The next one finds that snapshot, but makes it
+// durable only when it opens its log.
+func TestFoundSnapshotIsDurableOnceTheStateMachineStarts(t *testing.T) {
+	const cluster = "4L6g3nShT-eMCtK--X86sw"
+	dirs := []event.Meta{{Form: "V1", Cluster: cluster, Directory: "wFQ-guhvRCSM2RRhNjbR6A"}}
+	start := func(process int32, snapshot int64) event.Event {
+		found := &event.Found{Role: event.StaticVoter, Dirs: dirs, Zero: true, Log: process > 1, Snapshot: snapshot}
+		return event.Event{Process: process, Concern: event.ClusterID, Action: "Start", ID: new(cluster), Found: found}
+	}
+	run := func(process int32, snap *event.Snap) []event.Event {
+		begin := event.Event{Process: process, Concern: event.Bootstrap, Action: "Start", Image: new(event.Image), Memory: cluster, Snap: snap}
+		if snap == nil {
+			begin.Zero = &event.File{Records: 1, Level: 33}
+		}
+		return []event.Event{
+			{Process: process, Concern: event.ClusterID, Action: "FlushMeta"},
+			{Process: process, Concern: event.ClusterID, Action: "SetMemory", ID: new(cluster)},
+			begin,
+		}
+	}
+	validate := func(second []event.Event) *Rejection {
+		events := slices.Concat([]event.Event{start(1, 0)}, run(1, nil), []event.Event{start(2, 54)}, second, []event.Event{start(3, 0)})
+		recorded := map[int32]int64{}
+		for i := range events {
+			e := &events[i]
+			recorded[e.Process]++
+			e.V, e.Node, e.Seq = 1, 1, recorded[e.Process]
+		}
+		result, err := Validate([]Input{Events("node-1", events)}, Options{Hidden: 1})
+		require.NoError(t, err)
+		return result.Rejection
+	}
+	require.Nil(t, validate(nil))
+	require.Contains(t, validate(run(2, &event.Snap{End: 54})).Text(), "snapshot: specification 54, recorded 0")
 }
