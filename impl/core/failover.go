@@ -65,7 +65,7 @@ package core
 // suspicion is a follower's evidence that its leader is lost. It changes in these ways:
 //
 //	event                                          effect
-//	a sign that counts (loseLeader)                it begins anew, active and with that sign
+//	the leader refuses or resigns (loseLeader)     it is reset, active is set, and sign records the cause
 //	a pre-vote begins (becomeProspective)          it is active, and keeps its sign, which is noSign after a mere timeout
 //	a request to the leader fails (requestFailed)  failedAgain is set
 //	the leader serves a fetch (leaderResponded)    it ends
