@@ -58,7 +58,7 @@ var subjects = []subject{
 	{"bootstrap", "spec/bootstrap", []string{"rules.go", "disk.go", "activation.go"}, nil},
 	{"clusterid", "spec/clusterid", []string{"rules.go", "node.go"}, nil},
 	{"kafkasql", "spec/kafkasql", []string{"rules.go", "instance.go", "checkpoint.go", "journal.go", "lock.go"}, nil},
-	{"leadership", "spec/leadership", []string{"rules.go", "broker.go", "controller.go", "change.go", "faults.go", "partition.go"}, nil},
+	{"leadership", "spec/designs/leadership", []string{"rules.go", "broker.go", "controller.go", "change.go", "faults.go", "partition.go"}, nil},
 	replica,
 }
 

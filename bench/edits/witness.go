@@ -14,9 +14,9 @@ type witness struct{ dir, tests, args string }
 // witnesses lists the witnesses of each module, fastest first.
 var witnesses = map[string][]witness{
 	"election": {
-		{dir: "traces/story", tests: "^TestStories$/spec"},
+		{dir: "internal/conformance/story", tests: "^TestStories$/spec"},
 		{dir: "cmd/quorate", args: "trace check -hidden 0 traces/recorded"},
-		{dir: "traces/modelbased", tests: "^TestWalk$/^(two|two-parked|two-snapshots)$"},
+		{dir: "internal/conformance/modelbased", tests: "^TestWalk$/^(two|two-parked|two-snapshots)$"},
 	},
 	"bootstrap":  {{dir: "traces/setup", tests: "^Test(Recorded|Edited)$"}},
 	"clusterid":  {{dir: "traces/setup", tests: "^Test(Recorded|Edited)$"}},

@@ -16,7 +16,7 @@ var packages = []string{
 	"replicated", "replicated/internal/...", "internal/supervisor", "kraftd", "controller",
 }
 
-// bootstrapFiles are the only files of impl/controller that count. The others decide about brokers and topics.
+// bootstrapFiles are the only files of impl/internal/controller that count. The others decide about brokers and topics.
 var bootstrapFiles = []string{"activation.go", "bootstrap.go"}
 
 // block is a sequence of statements without a branch.
@@ -28,7 +28,7 @@ type block struct {
 
 // counts reports whether the block belongs to the measure.
 func (b block) counts() bool {
-	if path.Dir(b.file) == "impl/controller" {
+	if path.Dir(b.file) == "impl/internal/controller" {
 		return slices.Contains(bootstrapFiles, path.Base(b.file))
 	}
 	return strings.HasPrefix(b.file, "impl/")

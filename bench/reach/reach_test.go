@@ -37,7 +37,7 @@ func stored(t *testing.T, s step) *workspace {
 		module+"impl/core/a.go:1.1,2.1 6 1\n"+
 		module+"impl/core/a.go:3.1,5.1 2 0\n"+
 		module+"impl/node/internal/loop/b.go:1.1,2.1 2 1\n"+
-		module+"impl/controller/topics.go:1.1,2.1 50 0\n"+
+		module+"impl/internal/controller/topics.go:1.1,2.1 50 0\n"+
 		module+"cmd/tracegen/main.go:1.1,2.1 50 0\n"), 0o666))
 	all, err := readProfile(w.path(s, "profile"))
 	require.NoError(t, err)

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/checker"
-	"github.com/quorate/quorate/spec/leadership"
+	"github.com/quorate/quorate/spec/designs/leadership"
 )
 
 // onlyInGo lists the fields of a model for which the TLA+ version has no constant. That version has only Kafka's rules, a fixed

@@ -25,9 +25,9 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/bench/internal/peer"
+	"github.com/quorate/quorate/spec/designs/leadership"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/spec/kraft/models"
-	"github.com/quorate/quorate/spec/leadership"
 )
 
 // small is the largest state count of the models that run by default.

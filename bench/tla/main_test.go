@@ -12,9 +12,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/checker"
+	"github.com/quorate/quorate/spec/designs/leadership"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/spec/kraft/models"
-	"github.com/quorate/quorate/spec/leadership"
 )
 
 const modules = "../../docs/tla"

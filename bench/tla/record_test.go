@@ -13,7 +13,7 @@ import (
 	checked "github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/spec"
-	"github.com/quorate/quorate/spec/leadership"
+	"github.com/quorate/quorate/spec/designs/leadership"
 )
 
 const rerun = "change the TLA+ version to match, then run: make tla TLA2TOOLS=tla2tools.jar TLAFLAGS=-record"

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/checker/command"
-	"github.com/quorate/quorate/traces/defects"
+	"github.com/quorate/quorate/internal/conformance/defects"
 )
 
 func newDefects() *cobra.Command {

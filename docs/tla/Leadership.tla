@@ -1,10 +1,10 @@
 ------------------------------ MODULE Leadership ------------------------------
-(* Partition leadership: the TLA+ version of spec/leadership, independent of the      *)
+(* Partition leadership: the TLA+ version of spec/designs/leadership, independent of the      *)
 (* quorum's modules. The state is one record. Steps(s) is the set of steps from s.    *)
 (* Each step has a tag that distinguishes it from other steps to the same state.      *)
 EXTENDS Integers, Sequences, FiniteSets
 
-\* A model of spec/leadership/models.go. Brokers are numbers from 0.
+\* A model of spec/designs/leadership/models.go. Brokers are numbers from 0.
 CONSTANTS Brokers, Replicas, MinISR, Messages, Epochs, Crashes, Cuts, Expired, Stops, Moves,
           Deposed, MinISRs, Alters, Prefers, NoELR, Late
 

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/impl/image"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/kafka/records"
-	"github.com/quorate/quorate/spec/leadership"
+	"github.com/quorate/quorate/spec/designs/leadership"
 )
 
 const anyBroker = 5 // all broker ids are below this value

@@ -8,7 +8,7 @@ import (
 )
 
 // Resume returns the records that are missing if only the first batches of a decision were committed (interrupt in
-// spec/leadership). It finishes controlled shutdowns, and the elections after an unfencing. Other decisions about a
+// spec/designs/leadership). It finishes controlled shutdowns, and the elections after an unfencing. Other decisions about a
 // broker write its own record last, so its next request or the end of its session repeats them.
 func Resume(m *image.Image, e *Env) [][]byte {
 	d := &draft{Env: e, m: m}

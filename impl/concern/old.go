@@ -1,9 +1,9 @@
-// Package concern has the old names of package impl/setup.
+// Package concern has the old names of package impl/internal/setup.
 //
-// Deprecated: use impl/setup.
+// Deprecated: use impl/internal/setup.
 package concern
 
-import "github.com/quorate/quorate/impl/setup"
+import "github.com/quorate/quorate/impl/internal/setup"
 
 // Old names.
 type (

@@ -209,7 +209,7 @@ type DiskState struct {
 	// Committed is the offset below which an earlier process knew the log to be committed, or 0. It is
 	// not a high watermark: it only bounds truncation.
 	Committed Offset
-	// Recovered lists the offsets of voter sets written by a recovery (spec/recovery). Such a set may differ
+	// Recovered lists the offsets of voter sets written by a recovery (spec/designs/recovery). Such a set may differ
 	// arbitrarily from the previous set.
 	Recovered []Offset
 }

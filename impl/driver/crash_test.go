@@ -10,7 +10,7 @@ import (
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/fs"
-	"github.com/quorate/quorate/impl/fs/crashtest"
+	"github.com/quorate/quorate/impl/internal/crashtest"
 	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/traces/event"
 )

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/config"
-	"github.com/quorate/quorate/impl/controller"
+	"github.com/quorate/quorate/impl/internal/controller"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/ssl"
 )

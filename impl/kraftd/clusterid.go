@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/brokers"
-	"github.com/quorate/quorate/impl/controller"
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/controller"
 	"github.com/quorate/quorate/impl/internal/smallfile"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/metaprops"

@@ -18,9 +18,9 @@ import (
 
 	"github.com/quorate/quorate/impl/config"
 	"github.com/quorate/quorate/impl/core"
+	record "github.com/quorate/quorate/impl/internal/setup"
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/node"
-	record "github.com/quorate/quorate/impl/setup"
 	"github.com/quorate/quorate/impl/snapshot"
 	"github.com/quorate/quorate/internal/shared/cmdline"
 	"github.com/quorate/quorate/internal/shared/host"

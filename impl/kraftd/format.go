@@ -11,11 +11,11 @@ import (
 	"github.com/quorate/quorate/impl/format"
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/internal/recording"
+	record "github.com/quorate/quorate/impl/internal/setup"
 	"github.com/quorate/quorate/impl/leaderless"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/metaprops"
-	record "github.com/quorate/quorate/impl/setup"
 	"github.com/quorate/quorate/internal/shared/cmdline"
 )
 

@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/quorate/quorate/impl/controller"
 	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/internal/controller"
 	"github.com/quorate/quorate/impl/internal/supervisor"
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/metrics"

@@ -19,8 +19,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/quorate/quorate/impl/controller"
 	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/internal/controller"
 	"github.com/quorate/quorate/impl/internal/supervisor"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/internal/shared/cmdline"

@@ -13,15 +13,15 @@ import (
 	"github.com/quorate/quorate/impl/internal/digest"
 	"github.com/quorate/quorate/impl/internal/lastrun"
 	"github.com/quorate/quorate/impl/internal/recording"
+	record "github.com/quorate/quorate/impl/internal/setup"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/node"
-	record "github.com/quorate/quorate/impl/setup"
 	"github.com/quorate/quorate/impl/snapshot"
 	event "github.com/quorate/quorate/traces/event/setup"
 )
 
-// This file records startup and cluster id events, in the node's recording. See package impl/setup.
+// This file records startup and cluster id events, in the node's recording. See package impl/internal/setup.
 
 // readTraceKey reads the key of the recording's digests. setting is the name under which the file is configured.
 func (o *options) readTraceKey(setting, path string) error {

@@ -14,9 +14,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/quorate/quorate/impl/controller"
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/image"
+	"github.com/quorate/quorate/impl/internal/controller"
 	"github.com/quorate/quorate/impl/node"
 )
 

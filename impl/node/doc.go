@@ -17,7 +17,7 @@
 // The replicated state is a [Machine]. Outside the loop, one goroutine applies committed records, another writes
 // snapshots, and a third moves the log start (retention.go). A program that embeds a node calls [Node.Propose] and
 // [Node.Read]: see the example and examples/counter. Package replicated builds a service on these methods. A
-// [Service], such as impl/controller, handles the Kafka requests that are not part of KRaft.
+// [Service], such as impl/internal/controller, handles the Kafka requests that are not part of KRaft.
 //
 // The client protocol in clientapi.go is provisional. It exists for checking histories of whole logs, and uses the
 // [Values] machine, which keeps every value and grows without bound.

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/impl/fs"
-	"github.com/quorate/quorate/impl/fs/crashtest"
+	"github.com/quorate/quorate/impl/internal/crashtest"
 	"github.com/stretchr/testify/require"
 )
 

@@ -119,7 +119,7 @@ func (c *comparison) copies() (all []Copy) {
 }
 
 // choose returns the most up-to-date copy among those that hold every record known to be committed (Decide in
-// spec/recovery). It ignores copies from before a recovery, since the recovery has superseded them.
+// spec/designs/recovery). It ignores copies from before a recovery, since the recovery has superseded them.
 func (c *comparison) choose() (*replica, error) {
 	recovered := int32(0)
 	for _, r := range c.replicas {

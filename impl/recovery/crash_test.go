@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/impl/fs"
-	"github.com/quorate/quorate/impl/fs/crashtest"
+	"github.com/quorate/quorate/impl/internal/crashtest"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/internal/shared/testlevel"
 )

@@ -1,5 +1,5 @@
 // Package recovery repairs, rebuilds and backs up the directories of a quorum, whether Kafka, kraftd
-// or an embedded node wrote them. spec/recovery specifies the procedure, and docs/recovery.md is
+// or an embedded node wrote them. spec/designs/recovery specifies the procedure, and docs/recovery.md is
 // its manual.
 //
 // [NewPlan] compares a stopped node's directory with other copies of the log and changes nothing.

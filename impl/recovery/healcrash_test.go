@@ -11,7 +11,7 @@ import (
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/fs"
-	"github.com/quorate/quorate/impl/fs/crashtest"
+	"github.com/quorate/quorate/impl/internal/crashtest"
 	"github.com/quorate/quorate/impl/internal/lastrun"
 	"github.com/quorate/quorate/impl/internal/smallfile"
 	"github.com/quorate/quorate/impl/metadata"

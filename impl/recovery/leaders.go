@@ -59,7 +59,7 @@ func (l Leadership) String() string {
 }
 
 // predictLeaders works out who leads each partition after the steps, and whether that broker has the messages
-// (Restart and ElectUncleanly in spec/recovery).
+// (Restart and ElectUncleanly in spec/designs/recovery).
 func (p *planner) predictLeaders() {
 	if !p.chosen.hasMetadata() || p.Rehearse == nil {
 		return

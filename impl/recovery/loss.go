@@ -55,7 +55,7 @@ func (h *history) endFor(r *replica) position {
 }
 
 // listLosses sets the losses of a rebuilt quorum. A copy that does not know its end may have had further commits, unless a
-// majority of the old voters is complete (showsLoss in spec/recovery).
+// majority of the old voters is complete (showsLoss in spec/designs/recovery).
 func (p *planner) listLosses() {
 	h, old := p.chosen.history, p.oldVoters()
 	p.Losses = p.losses(p.chosen)

@@ -12,10 +12,10 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/internal/shared/testlevel"
-	spec "github.com/quorate/quorate/spec/recovery"
+	spec "github.com/quorate/quorate/spec/designs/recovery"
 )
 
-// survivors returns each distinct list of up to most copies that can survive in a model of spec/recovery.
+// survivors returns each distinct list of up to most copies that can survive in a model of spec/designs/recovery.
 func survivors(m *spec.Model, most int) (all [][]spec.Node) {
 	model := spec.New(m, new(spec.Rules))
 	var queue []spec.State
@@ -92,7 +92,7 @@ func disagreement(t *testing.T, copies []spec.Node, rules ...*spec.Rules) (diffe
 	return differences
 }
 
-// The tool chooses the copy and the epoch, and announces losses, as spec/recovery does. The same comparison
+// The tool chooses the copy and the epoch, and announces losses, as spec/designs/recovery does. The same comparison
 // rejects each mistaken rule of the specification that concerns these.
 func TestPlansOfTheModel(t *testing.T) {
 	testlevel.Require(t, testlevel.Merge)

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/log"
-	spec "github.com/quorate/quorate/spec/recovery"
+	spec "github.com/quorate/quorate/spec/designs/recovery"
 )
 
 // damagedPair is what the disks of a damaged voter and of another show.
@@ -21,7 +21,7 @@ type damagedPair struct {
 	knowsEnd, cut bool
 }
 
-// repairsOfTheModel returns the results that spec/recovery allows for a repair of voter A from the copy of B.
+// repairsOfTheModel returns the results that spec/designs/recovery allows for a repair of voter A from the copy of B.
 func repairsOfTheModel(rules *spec.Rules) map[damagedPair][]string {
 	const copiesOfAAndB, allCopies = 0b0011, 0b1111
 	model := spec.NewWithDamage(&spec.Model{Elections: 2, Damages: 1}, rules)
@@ -89,7 +89,7 @@ func (p damagedPair) repair(t *testing.T) string {
 	return waits
 }
 
-// A repair by hand ends as spec/recovery allows, before and after a cut. The same comparison rejects a rule without floors.
+// A repair by hand ends as spec/designs/recovery allows, before and after a cut. The same comparison rejects a rule without floors.
 func TestRepairsOfTheModel(t *testing.T) {
 	allowed, mistaken := repairsOfTheModel(new(spec.Rules)), repairsOfTheModel(&spec.Rules{NoFloorByHand: true})
 	restored, rejected := 0, 0

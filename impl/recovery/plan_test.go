@@ -23,7 +23,7 @@ func countWrites(d *fs.Double) *int {
 	return n
 }
 
-// TestChoice has a case for each rule and mutation of spec/recovery that concerns the choice.
+// TestChoice has a case for each rule and mutation of spec/designs/recovery that concerns the choice.
 func TestChoice(t *testing.T) {
 	for name, c := range map[string]struct {
 		own, other, use string

@@ -34,7 +34,7 @@ func (p *planner) rebuild() error {
 	case !slices.Contains(ids, own):
 		return fmt.Errorf("node %d is not one of the new voters %s: recover one of those voters, and pass this directory with -from", own, list(ids))
 	case own != ids[0]:
-		// Separate recoveries could use one epoch for different logs (each-voter-decides in spec/recovery).
+		// Separate recoveries could use one epoch for different logs (each-voter-decides in spec/designs/recovery).
 		return fmt.Errorf("voters %s must all get the same log: recover node %d first, with this directory in -from; then, before starting that node, pass its directory to -from here", list(ids), ids[0])
 	}
 	epoch, err := p.newEpoch()

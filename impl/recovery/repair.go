@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/impl/quorumstate"
 )
 
-// This file decides on the log and the floor of a damaged node (Repair in spec/recovery). The other copies are what its peers
+// This file decides on the log and the floor of a damaged node (Repair in spec/designs/recovery). The other copies are what its peers
 // have sent, or the directories that an operator has named.
 
 // proven returns the log that the node had, if some copies prove all of it, or nil. Two logs that have the same epoch at an

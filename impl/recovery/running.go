@@ -64,7 +64,7 @@ func (p *planner) addresses() map[string]int32 {
 }
 
 // checkRunning looks for nodes that are running, and returns an error if one of them leads the old quorum or if they
-// are a majority of its voters (refuses in spec/recovery). Other running nodes get a warning.
+// are a majority of its voters (refuses in spec/designs/recovery). Other running nodes get a warning.
 func (p *planner) checkRunning() error {
 	var evidence []string
 	running, unnamed, leader := map[int32]bool{}, 0, false

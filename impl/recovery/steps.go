@@ -193,7 +193,7 @@ func some(names []string) string {
 const replaceLog = "move its " + metadata.LogDir + ", if it has one, out of the log directories, and put a copy of COPY/" + metadata.LogDir + " in its place."
 
 // combinedSteps returns the steps for a broker that was a controller too, and is not a new voter. Its log is always
-// replaced, since it is a voter in its old one (combined-node-as-broker in spec/recovery).
+// replaced, since it is a voter in its old one (combined-node-as-broker in spec/designs/recovery).
 func (p *planner) combinedSteps(id int32) string {
 	var s nodeSteps
 	p.savePartitions(&s, id, delayBroker)

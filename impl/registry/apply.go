@@ -11,9 +11,9 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/quorate/quorate/impl/registry/journal"
-	"github.com/quorate/quorate/impl/registry/state"
-	"github.com/quorate/quorate/impl/registry/trace"
+	"github.com/quorate/quorate/impl/registry/internal/journal"
+	"github.com/quorate/quorate/impl/registry/internal/state"
+	"github.com/quorate/quorate/impl/registry/internal/trace"
 )
 
 // ErrRewound means that the journal has lost records that were already applied.

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/impl/registry"
-	"github.com/quorate/quorate/impl/registry/trace"
+	"github.com/quorate/quorate/impl/registry/internal/trace"
 	"github.com/quorate/quorate/spec/kafkasql"
 	"github.com/stretchr/testify/require"
 )

@@ -20,7 +20,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/impl/registry/trace"
+	"github.com/quorate/quorate/impl/registry/internal/trace"
 	"github.com/quorate/quorate/spec/kafkasql"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kfake"

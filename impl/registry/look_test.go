@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/impl/registry"
-	"github.com/quorate/quorate/impl/registry/checkpoint"
+	"github.com/quorate/quorate/impl/registry/internal/checkpoint"
 	"github.com/stretchr/testify/require"
 )
 

@@ -17,10 +17,10 @@ import (
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/registry"
-	"github.com/quorate/quorate/impl/registry/cli"
-	"github.com/quorate/quorate/impl/registry/journal"
-	"github.com/quorate/quorate/impl/registry/objects"
-	"github.com/quorate/quorate/impl/registry/trace"
+	"github.com/quorate/quorate/impl/registry/internal/cli"
+	"github.com/quorate/quorate/impl/registry/internal/journal"
+	"github.com/quorate/quorate/impl/registry/internal/objects"
+	"github.com/quorate/quorate/impl/registry/internal/trace"
 	"github.com/stretchr/testify/require"
 )
 

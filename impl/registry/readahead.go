@@ -4,8 +4,8 @@ import (
 	"context"
 	"sync/atomic"
 
-	"github.com/quorate/quorate/impl/registry/journal"
-	"github.com/quorate/quorate/impl/registry/state"
+	"github.com/quorate/quorate/impl/registry/internal/journal"
+	"github.com/quorate/quorate/impl/registry/internal/state"
 )
 
 // batch holds records read from the journal, and the offset to read next.

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/quorate/quorate/impl/registry/journal"
+	"github.com/quorate/quorate/impl/registry/internal/journal"
 	"github.com/stretchr/testify/require"
 )
 

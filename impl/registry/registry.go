@@ -22,11 +22,11 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/quorate/quorate/impl/node"
-	"github.com/quorate/quorate/impl/registry/checkpoint"
-	"github.com/quorate/quorate/impl/registry/journal"
-	"github.com/quorate/quorate/impl/registry/objects"
-	"github.com/quorate/quorate/impl/registry/state"
-	"github.com/quorate/quorate/impl/registry/trace"
+	"github.com/quorate/quorate/impl/registry/internal/checkpoint"
+	"github.com/quorate/quorate/impl/registry/internal/journal"
+	"github.com/quorate/quorate/impl/registry/internal/objects"
+	"github.com/quorate/quorate/impl/registry/internal/state"
+	"github.com/quorate/quorate/impl/registry/internal/trace"
 )
 
 // Config configures an instance.

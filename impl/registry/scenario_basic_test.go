@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/registry"
-	"github.com/quorate/quorate/impl/registry/checkpoint"
-	"github.com/quorate/quorate/impl/registry/state"
+	"github.com/quorate/quorate/impl/registry/internal/checkpoint"
+	"github.com/quorate/quorate/impl/registry/internal/state"
 	"github.com/stretchr/testify/require"
 )
 

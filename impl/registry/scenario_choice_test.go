@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/registry"
-	"github.com/quorate/quorate/impl/registry/checkpoint"
-	"github.com/quorate/quorate/impl/registry/journal"
-	"github.com/quorate/quorate/impl/registry/state"
+	"github.com/quorate/quorate/impl/registry/internal/checkpoint"
+	"github.com/quorate/quorate/impl/registry/internal/journal"
+	"github.com/quorate/quorate/impl/registry/internal/state"
 	"github.com/stretchr/testify/require"
 )
 

@@ -4,8 +4,8 @@ import (
 	"sync/atomic"
 
 	"github.com/quorate/quorate/impl/registry"
-	"github.com/quorate/quorate/impl/registry/checkpoint"
-	"github.com/quorate/quorate/impl/registry/journal"
+	"github.com/quorate/quorate/impl/registry/internal/checkpoint"
+	"github.com/quorate/quorate/impl/registry/internal/journal"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/quorate/quorate/impl/registry/checkpoint"
+	"github.com/quorate/quorate/impl/registry/internal/checkpoint"
 	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/stretchr/testify/require"
 )

@@ -8,8 +8,8 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/quorate/quorate/impl/registry/checkpoint"
-	"github.com/quorate/quorate/impl/registry/objects"
+	"github.com/quorate/quorate/impl/registry/internal/checkpoint"
+	"github.com/quorate/quorate/impl/registry/internal/objects"
 )
 
 // ErrNoStore means that no image store is configured.

@@ -12,7 +12,7 @@ import (
 
 // The command of ApplyAsLeader has one record, which its node appends to its own log while it leads in the epoch. No other
 // node can append a copy later, and epochs ascend along the log. So the command precedes all those of later leaders, whatever
-// its caller learns (spec/sessions/epoch.go). The machines check nothing, so those of older versions stay equal.
+// its caller learns (spec/designs/sessions/epoch.go). The machines check nothing, so those of older versions stay equal.
 
 // ApplyAsLeader is [Node.Apply] for a decision that only the current leader may take, such as a scheduler's. It fails with
 // [ErrNotLeader] unless this node leads in the epoch. If the command is executed at all, even after ErrUnknown, that is before

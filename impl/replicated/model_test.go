@@ -12,11 +12,11 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/impl/replicated/internal/session"
-	spec "github.com/quorate/quorate/spec/sessions"
+	spec "github.com/quorate/quorate/spec/designs/sessions"
 )
 
 // These tests drive the client's numbering and the session tables of a leader and a follower along behaviours of
-// spec/sessions, and compare them with the model after each step. Reads go through the forwarder's queue.
+// spec/designs/sessions, and compare them with the model after each step. Reads go through the forwarder's queue.
 
 // runCounter is a machine on disk that counts how often it has executed each command.
 type runCounter struct {

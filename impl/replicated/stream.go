@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/impl/replicated/internal/session"
 )
 
-// The commands of Submit form one stream, which keeps their order (spec/sessions/order.go):
+// The commands of Submit form one stream, which keeps their order (spec/designs/sessions/order.go):
 //
 //   - The stream sends one batch at a time, and the leader proposes a batch's commands in their order.
 //   - Each attempt raises the session's floor to its first command. A delayed copy of an earlier one is then ignored.

@@ -62,14 +62,14 @@ var table = []row{
 	{"spec/bootstrap", []string{"spec/internal/former", "checker/module", "checker/contract"}, "a concern over an abstract log, which knows nothing of the real one"},
 	{"spec/clusterid", []string{"spec/internal/former", "checker/module", "checker/contract"}, "a concern over an abstract log, which knows nothing of the real one"},
 	{"spec/composed", []string{"spec/kraft", "spec/kraft/models", "spec/bootstrap", "spec/clusterid", "checker/module", "checker/contract"}, "the two concerns on the real log, which is theirs to use and not to change"},
-	{"spec/creation", []string{"checker/module", "checker/contract"}, "it ends where a log begins"},
+	{"spec/designs/creation", []string{"checker/module", "checker/contract"}, "it ends where a log begins"},
 	{"spec/kafkasql", []string{"spec/internal/former", "checker/module", "checker/contract"}, "a system of its own: its journal is a log that does not fail"},
-	{"spec/kafkasqlc", []string{"spec/internal/former", "checker/module", "checker/contract"}, "another protocol than those of spec/kafkasql, with a state of its own"},
-	{"spec/leadership", []string{"spec/internal/former", "checker/module", "checker/contract"}, "same as spec/kafkasql; its metadata log is abstract"},
-	{"spec/recovery", []string{"spec/internal/former", "checker/module", "checker/contract"}, "its elections and fetches are single steps, so it needs none of spec/kraft"},
-	{"spec/repair", []string{"spec/internal/former", "checker/module", "checker/contract"}, "same as spec/recovery"},
-	{"spec/sessions", []string{"spec/internal/former", "checker/module", "checker/contract"}, "its log is abstract"},
-	{"spec/users", []string{"spec/kraft", "spec/kraft/live", "checker/module", "checker/contract"}, "it runs the replica unchanged, with its users around it"},
+	{"spec/designs/kafkasqlc", []string{"spec/internal/former", "checker/module", "checker/contract"}, "another protocol than those of spec/kafkasql, with a state of its own"},
+	{"spec/designs/leadership", []string{"spec/internal/former", "checker/module", "checker/contract"}, "same as spec/kafkasql; its metadata log is abstract"},
+	{"spec/designs/recovery", []string{"spec/internal/former", "checker/module", "checker/contract"}, "its elections and fetches are single steps, so it needs none of spec/kraft"},
+	{"spec/repair", []string{"spec/internal/former", "checker/module", "checker/contract"}, "same as spec/designs/recovery"},
+	{"spec/designs/sessions", []string{"spec/internal/former", "checker/module", "checker/contract"}, "its log is abstract"},
+	{"spec/designs/users", []string{"spec/kraft", "spec/kraft/live", "checker/module", "checker/contract"}, "it runs the replica unchanged, with its users around it"},
 	{"spec/timers", []string{"spec/kraft", "checker/module", "checker/contract"}, "it runs the replica unchanged, with clocks around it"},
 	{"spec/audit", []string{"spec/...", "internal/proof/composedproof", "internal/proof/kraftproof", "checker/..."}, "it checks the specification, so it belongs to the specification's side"},
 	{"spec/internal/former", []string{"checker/contract"}, "data about released checkpoints"},
@@ -79,12 +79,13 @@ var table = []row{
 	{"spec/quorate/kraft", []string{"spec/internal/unbounded", "checker/command", "checker/module"}, "the program for the first counterexample, which compiles no other specification"},
 	{"impl", []string{"impl/...", "internal/shared/host", "internal/shared/observe", "kafka/...", "traces/event", "traces/event/setup", "traces/event/calls"}, "spec and impl are independent versions of the protocol, and a replica does not validate itself"},
 	{"impl/kraftd", []string{"impl/...", "kafka/...", "traces/event", "traces/event/setup", "internal/shared/cmdline", "internal/shared/client", "internal/shared/host"}, "same as impl, with a command line"},
-	{"impl/registry/cli", []string{"impl/...", "internal/shared/version"}, "same as impl, with a version to print"},
+	{"impl/registry/internal/cli", []string{"impl/...", "internal/shared/version"}, "same as impl, with a version to print"},
 	{"impl/node/loopback", []string{"internal/shared/proxy"}, "helpers for tests and demos"},
 	{"impl/core", []string{"traces/event"}, "the core is a pure function, and does not depend on the code that performs its effects"},
 	{"kafka", nil, "Kafka's own formats, generated from its schemas, shared by the replica and the validator"},
 	{"traces/event", []string{"traces/event/..."}, "the event schema is a leaf, so that the recorder and the validator are independent"},
 	{"traces", []string{"traces/...", "kafka/...", "spec/...", "checker/...", "internal/shared/bundle", "internal/shared/overlay", "internal/shared/typecheck", "internal/doctor/diagnosis", "internal/doctor/logline", "internal/doctor/timeline"}, "the validator must not depend on the implementations that it validates"},
+	{"internal/conformance", []string{"internal/conformance/...", "traces/...", "spec/...", "checker/...", "internal/shared/..."}, "it tests the implementation from outside, so only its tests import it"},
 	{"internal/shared", nil, "what several products share depends on none of them"},
 	{"internal/shared/campaign", []string{"checker", "checker/command", "checker/report"}, "it runs seeds, and knows no system under test"},
 	{"internal/shared/client", []string{"impl/config", "impl/sasl", "impl/ssl", "impl/wire", "internal/shared/host"}, "it is a client, not a node"},
@@ -110,8 +111,8 @@ var table = []row{
 	{"internal/simulation/starts", []string{"impl/...", "internal/shared/...", "internal/simulation/simhost", "internal/simulation/simcluster/...", "checker/contract", "checker/module", "spec/bootstrap", "spec/clusterid"}, "it leads kraftd into the models' states, and leaves its recordings to the caller"},
 	{"internal/simulation/outages", []string{"impl/...", "internal/shared/...", "internal/simulation/simhost", "internal/simulation/simcluster/..."}, "it measures the shipped programs as their clients do, and needs no specification"},
 	{"internal/simulation/exchange", nil, "data that the simulation collects and its judge reads"},
-	{"internal/simulation/decisions", []string{"spec/leadership", "kafka/records", "internal/simulation/exchange"}, "it judges the controller by the specification, and shares no code with it"},
-	{"internal/simulation/programs", []string{"impl/...", "traces/...", "internal/shared/...", "internal/simulation/...", "checker/linear", "checker/contract", "spec/kraft", "spec/bootstrap", "spec/clusterid", "spec/leadership"}, "it passes simulated runs to the validator, and requires the specification's goals"},
+	{"internal/simulation/decisions", []string{"spec/designs/leadership", "kafka/records", "internal/simulation/exchange"}, "it judges the controller by the specification, and shares no code with it"},
+	{"internal/simulation/programs", []string{"impl/...", "traces/...", "internal/shared/...", "internal/simulation/...", "checker/linear", "checker/contract", "spec/kraft", "spec/bootstrap", "spec/clusterid", "spec/designs/leadership"}, "it passes simulated runs to the validator, and requires the specification's goals"},
 	{"internal/kafkatest", []string{"internal/kafkatest/...", "internal/shared/...", "internal/doctor/diagnosis", "impl/...", "kafka/...", "spec/...", "checker/...", "traces/event"}, "of the other tools, the tester uses only the catalogue of Kafka's bugs"},
 	{"internal/kafkatest/kafkajars", nil, "it only downloads"},
 	{"internal/kafkatest/judge", []string{"internal/kafkatest/peer", "spec/kraft", "spec/bootstrap", "checker/contract", "kafka/records"}, "the judge must not depend on the replicas that it validates"},
@@ -124,7 +125,7 @@ var table = []row{
 	{"docs/models", nil, "files"},
 	{"traces/recorded", nil, "files"},
 	{"bench", []string{"..."}, "benchmarks measure everything"},
-	{"interop", []string{"impl/...", "kafka/...", "interop/..."}, "Kafka is compared with the implementation, not with a model"},
+	{"internal/interop", []string{"impl/...", "kafka/..."}, "Kafka is compared with the implementation, not with a model"},
 }
 
 func TestImports(t *testing.T) {
@@ -151,7 +152,7 @@ func TestDependencies(t *testing.T) {
 		{"spec", []string{"impl/...", "traces/...", "cmd/...", "bench/..."}, "the specification stands alone"},
 		{"impl", []string{"spec/...", "checker/..."}, "the implementation is not derived from the specification"},
 		{"checker", []string{"spec/...", "impl/...", "traces/..."}, "the engine knows nothing of Kafka"},
-		{"impl/replicated", []string{"impl/controller", "impl/brokers", "impl/kraftd"}, "a program that embeds the library does not ship Kafka's controller"},
+		{"impl/replicated", []string{"impl/internal/controller", "impl/brokers", "impl/kraftd"}, "a program that embeds the library does not ship Kafka's controller"},
 		{"cmd/kraftd", []string{"spec/...", "checker/..."}, "the node ships without specification and checker"},
 	}
 	out, err := exec.Command("go", "list", "-e", "-deps", "-json=ImportPath,Deps", "./...").Output()
@@ -326,7 +327,7 @@ var reachesOS = regexp.MustCompile(`^(` +
 
 // notShipped lists the folders of impl that are the seam itself, or no part of a node.
 var notShipped = []string{
-	"impl/fs/...", "impl/lock", "impl/registry/...", "impl/configdef/generate", "impl/internal/porttest", "impl/node/loopback",
+	"impl/fs", "impl/internal/crashtest", "impl/lock", "impl/registry/...", "impl/configdef/generate", "impl/internal/porttest", "impl/node/loopback",
 }
 
 const noNode = "a released function for tools, which has no node and so no host"

@@ -13,17 +13,17 @@ import (
 	"github.com/quorate/quorate/spec/bootstrap"
 	"github.com/quorate/quorate/spec/clusterid"
 	"github.com/quorate/quorate/spec/composed"
-	"github.com/quorate/quorate/spec/creation"
+	"github.com/quorate/quorate/spec/designs/creation"
+	"github.com/quorate/quorate/spec/designs/kafkasqlc"
+	"github.com/quorate/quorate/spec/designs/leadership"
+	"github.com/quorate/quorate/spec/designs/recovery"
+	"github.com/quorate/quorate/spec/designs/sessions"
+	"github.com/quorate/quorate/spec/designs/users"
 	"github.com/quorate/quorate/spec/internal/unbounded"
 	"github.com/quorate/quorate/spec/kafkasql"
-	"github.com/quorate/quorate/spec/kafkasqlc"
 	"github.com/quorate/quorate/spec/kraft/models"
-	"github.com/quorate/quorate/spec/leadership"
-	"github.com/quorate/quorate/spec/recovery"
 	"github.com/quorate/quorate/spec/repair" //lint:ignore SA1019 -module repair must keep working
-	"github.com/quorate/quorate/spec/sessions"
 	"github.com/quorate/quorate/spec/timers"
-	"github.com/quorate/quorate/spec/users"
 )
 
 // Specifications lists all modules except the examples, in table order. Add a new specification here.

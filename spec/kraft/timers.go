@@ -3,7 +3,7 @@ package kraft
 // Timers. A replica has one timer, whose meaning depends on its role: the fetch timer of a follower, the
 // check-quorum timer of a leader, and the election timer otherwise. It is not part of the state.
 // Actions report their effect on it in [Ctx.Timer], and models without time ignore that. Packages
-// live and timers use it, and traces/modelbased compares it with the implementation's timers.
+// live and timers use it, and internal/conformance/modelbased compares it with the implementation's timers.
 
 // TimerEffect is the effect of an action on its replica's timer.
 type TimerEffect uint8

@@ -4,8 +4,8 @@
 
 # Maven downloads Kafka's jars into a cache (docs/interop.md). Missing dependencies are reported.
 interop: ## Test files and nodes against Apache Kafka (needs Java and Maven)
-	go vet -tags interop ./interop
-	go test -tags interop -count=1 -timeout 25m -v ./interop
+	go vet -tags interop ./internal/interop
+	go test -tags interop -count=1 -timeout 25m -v ./internal/interop
 
 KAFKA ?= latest
 KAFKATIME ?= 1m
@@ -19,7 +19,7 @@ deploy: ## Test the Helm chart and the alert rules, all on real pods with TESTLE
 
 # pip, npm and Maven download packages into a cache (docs/registry.md). Missing dependencies are reported.
 clients: ## Test the registry against Python and JavaScript clients and reference schema checkers
-	cd impl/registry && go vet -tags interop ./interop && go test -tags interop -count=1 -timeout 12m -v ./interop
+	cd impl/registry && go vet -tags interop ./internal/interop && go test -tags interop -count=1 -timeout 12m -v ./internal/interop
 
 # Pass TLC as TLA2TOOLS=/path/to/tla2tools.jar.
 tla: build ## Cross-check the specification against its TLA+ version with TLC (TLA2TOOLS=jar, TLAFLAGS)

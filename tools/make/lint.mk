@@ -10,8 +10,8 @@ vet:
 
 staticcheck: bin/tools/staticcheck
 	@$(call in_modules,$(MODULES)) "$(CURDIR)/bin/tools/staticcheck" ./...
-	@bin/tools/staticcheck -tags interop,deploy,released ./interop ./packaging ./internal/kafkatest ./impl/replicated
-	@cd impl/registry && "$(CURDIR)/bin/tools/staticcheck" -tags interop ./interop
+	@bin/tools/staticcheck -tags interop,deploy,released ./internal/interop ./packaging ./internal/kafkatest ./impl/replicated
+	@cd impl/registry && "$(CURDIR)/bin/tools/staticcheck" -tags interop ./internal/interop
 
 # The registry is scanned through its cloud command, which imports all of it.
 govulncheck: bin/tools/govulncheck

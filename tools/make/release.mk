@@ -84,7 +84,7 @@ deep-pods deep-kafka: export TESTLEVEL = release
 
 # Several tests compare kraftd with this release of Kafka, and skip others.
 QUORATE_KAFKA_VERSION ?= 4.4.0
-DEEPINTEROP = TESTLEVEL=release QUORATE_KAFKA_VERSION=$(QUORATE_KAFKA_VERSION) go test -tags interop -count=1 -timeout 3h -v ./interop
+DEEPINTEROP = TESTLEVEL=release QUORATE_KAFKA_VERSION=$(QUORATE_KAFKA_VERSION) go test -tags interop -count=1 -timeout 3h -v ./internal/interop
 deep-interop:
 	$(DEEPINTEROP) $(call size,,-run TestValidateFiles)
 

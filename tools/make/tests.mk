@@ -48,7 +48,7 @@ covered: ## Check that prove -refine runs every branch of spec/kraft, or that a 
 reach: ## Measure what the judged runs of make check reach, and list what is missing (STEPS=pattern repeats only some)
 	go run ./bench/reach -steps $(call quoted,$(STEPS))
 ifndef STEPS
-	cd traces/modelbased && TESTLEVEL=merge go test -vet=off -short -run TestWalk -bugs
+	cd internal/conformance/modelbased && TESTLEVEL=merge go test -vet=off -short -run TestWalk -bugs
 endif
 
 five: ## Validate one real run covering election, commit, bootstrap, snapshot and cluster-id discovery
@@ -62,7 +62,7 @@ crash: ## Crash-test storage at every operation, including the removal of two se
 	go test -count=1 -v -timeout 30m -run 'TestEvery(Crash|Flush|Failure)' ./impl/snapshot ./impl/driver ./impl/quorumstate ./impl/metaprops
 
 walk: ## Run the replica's model-based tests on larger models than make test
-	go test -count=1 -v -timeout 2h -run TestWalk ./traces/modelbased
+	go test -count=1 -v -timeout 2h -run TestWalk ./internal/conformance/modelbased
 
 FUZZTIME ?= 60s
 fuzz: ## Run every fuzz target for FUZZTIME, continuing after failures (PACKAGES)

@@ -1,5 +1,5 @@
 // Package calls validates the state machine calls and append results that nodes recorded, against the properties of
-// spec/users.
+// spec/designs/users.
 //
 // The committed log is assumed to consist of the batches that any node has applied. Start at [Stream].
 package calls
@@ -26,7 +26,7 @@ type Result struct {
 	shown *shown // nil unless there is a violation or an undecided difference
 }
 
-// Violation is an event that violates a property of spec/users.
+// Violation is an event that violates a property of spec/designs/users.
 type Violation struct {
 	Property string `json:"property"`
 	File     string `json:"file"`

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/checker/contract"
-	"github.com/quorate/quorate/spec/users"
+	"github.com/quorate/quorate/spec/designs/users"
 )
 
 // The leader commits record 7, refuses record 8, and is killed in the middle of a line. The follower applies and

@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/quorate/quorate/traces/event/mapped"
+	"github.com/quorate/quorate/traces/event/internal/mapped"
 	"github.com/quorate/quorate/traces/event/ndjson"
 )
 

@@ -10,7 +10,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/quorate/quorate/traces/event/mapped"
+	"github.com/quorate/quorate/traces/event/internal/mapped"
 	"github.com/quorate/quorate/traces/event/ndjson"
 )
 

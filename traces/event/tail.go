@@ -7,7 +7,7 @@ import (
 	"io"
 	"os"
 
-	"github.com/quorate/quorate/traces/event/mapped"
+	"github.com/quorate/quorate/traces/event/internal/mapped"
 )
 
 // Last returns the last event of a file. found is false if there is none, or if the file ends in a torn line, which

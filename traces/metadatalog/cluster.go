@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/kafka/records"
-	"github.com/quorate/quorate/spec/leadership"
+	"github.com/quorate/quorate/spec/designs/leadership"
 )
 
 // cluster is the part of the metadata that concerns leadership and registrations.

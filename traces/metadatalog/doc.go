@@ -1,6 +1,6 @@
 // Package metadatalog checks the metadata log of an Apache Kafka cluster. It reports whether the files are intact,
 // whether the copies agree, which brokers led each partition, and whether the controllers followed the rules of
-// package spec/leadership.
+// package spec/designs/leadership.
 //
 // Start at [Check]. find.go groups files into copies, read.go reads their batches and detects damage,
 // scan.go summarizes each copy, and compare.go compares the copies. validate.go then replays the best

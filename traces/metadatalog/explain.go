@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/quorate/quorate/kafka/records"
-	"github.com/quorate/quorate/spec/leadership"
+	"github.com/quorate/quorate/spec/designs/leadership"
 )
 
 // cause is why a controller changes a partition. The log does not record it, but the specification

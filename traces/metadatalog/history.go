@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/kafka/records"
-	"github.com/quorate/quorate/spec/leadership"
+	"github.com/quorate/quorate/spec/designs/leadership"
 )
 
 // watch records the history of some partitions and their brokers. A log is read once without a watch,

@@ -79,7 +79,7 @@ func (j *validator) becameBroker(id int32) bool {
 }
 
 // block marks an old registration as blocking, unless the active controller disregards it, and finds the least disruptive
-// remedy. revision is that of the voters. The rule is that of Controller.unsupported in impl/controller.
+// remedy. revision is that of the voters. The rule is that of Controller.unsupported in impl/internal/controller.
 func (j *validator) block(r *Registration, revision int16) {
 	const upgrade = "If that node still exists, start it with the new release. If it is gone for good, "
 	isFormer := r.Role == "controller" && j.becameBroker(r.ID)

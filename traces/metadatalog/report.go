@@ -8,7 +8,7 @@ import (
 
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/kafka/records"
-	"github.com/quorate/quorate/spec/leadership"
+	"github.com/quorate/quorate/spec/designs/leadership"
 )
 
 // Report is the result of checking a metadata log.
@@ -69,7 +69,7 @@ type Report struct {
 	// Unknown counts the records and fields that this version does not recognize.
 	Unknown []Unknown `json:"unknown,omitempty"`
 
-	// Reached holds the goals of spec/leadership that changes of partitions have reached.
+	// Reached holds the goals of spec/designs/leadership that changes of partitions have reached.
 	Reached contract.Props `json:"-"`
 
 	lastEpoch int32

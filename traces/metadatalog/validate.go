@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/kafka/records"
-	"github.com/quorate/quorate/spec/leadership"
+	"github.com/quorate/quorate/spec/designs/leadership"
 )
 
 // validator replays a log and checks each record against the specification.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/quorate/quorate/spec/creation"
+	"github.com/quorate/quorate/spec/designs/creation"
 	"github.com/quorate/quorate/traces"
 	event "github.com/quorate/quorate/traces/event/setup"
 )
@@ -19,7 +19,7 @@ type created struct {
 	voters   []int32 // of the replica that follows, if they are static
 }
 
-// checkCreation validates the decision of an empty node against spec/creation. The replica that follows must begin with the
+// checkCreation validates the decision of an empty node against spec/designs/creation. The replica that follows must begin with the
 // founders as its voters, and one that joins must not begin as a voter.
 func (s *Stream) checkCreation(n *streamed, it *traces.Item) {
 	var why, action string

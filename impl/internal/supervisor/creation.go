@@ -16,7 +16,7 @@ import (
 
 // An empty directory is either new, or replaces a lost disk. A replacement must not vote again as a static voter, nor create a
 // second cluster. So a node joins if a listed node runs, and creates a cluster only if all listed nodes are empty and name the
-// same founders: all static voters, or the node with the lowest id. spec/creation specifies this.
+// same founders: all static voters, or the node with the lowest id. spec/designs/creation specifies this.
 
 // Creation describes the cluster that an empty node creates or joins.
 type Creation struct {

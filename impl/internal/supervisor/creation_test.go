@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/impl/node"
 )
 
-// Misconfigured empty nodes never create two clusters, and say what is wrong. These are the counterexamples of spec/creation.
+// Misconfigured empty nodes never create two clusters, and say what is wrong. These are the counterexamples of spec/designs/creation.
 func TestMisconfiguredCreation(t *testing.T) {
 	const a, b, c = "a.test", "b.test", "c.test"
 	for name, test := range map[string]struct {

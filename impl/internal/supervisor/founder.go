@@ -29,7 +29,7 @@ const RefusedFile = "refused-founder"
 
 // checkFounder refuses a node that is formatted to create a quorum, if a bootstrap server shows that the quorum exists, or
 // has ever shown that. The node would lead with an empty log, and the other voters would follow its node id. If the node may
-// lead after it has asked, checkFounder sets cfg.Creation. spec/creation/founder.go specifies this.
+// lead after it has asked, checkFounder sets cfg.Creation. spec/designs/creation/founder.go specifies this.
 func (s *Supervisor) checkFounder(ctx context.Context, cfg *node.Config) error {
 	names, err := fs.ReadView{FS: cfg.System().FS}.List(cfg.Dir)
 	if err != nil {

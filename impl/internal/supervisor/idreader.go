@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/impl/core"
+	record "github.com/quorate/quorate/impl/internal/setup"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metadata"
-	record "github.com/quorate/quorate/impl/setup"
 	"github.com/quorate/quorate/traces/event/setup"
 )
 

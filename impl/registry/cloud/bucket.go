@@ -10,7 +10,7 @@ import (
 	"io"
 	"net/url"
 
-	"github.com/quorate/quorate/impl/registry/objects"
+	"github.com/quorate/quorate/impl/registry/internal/objects"
 	"gocloud.dev/blob"
 	"gocloud.dev/gcerrors"
 )

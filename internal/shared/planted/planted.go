@@ -1,7 +1,7 @@
 // Package planted builds the programs with deliberate faults, for tests that show that a check finds them.
 //
 // A list of faults is a file testdata/*-faults.json or testdata/*-fixes.json of any package. TestNoFaultIsStale
-// in traces/defects finds all lists, and names each fault that a change of the source has made stale.
+// in internal/conformance/defects finds all lists, and names each fault that a change of the source has made stale.
 package planted
 
 import (

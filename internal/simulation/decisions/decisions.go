@@ -1,4 +1,4 @@
-// Package decisions judges what a simulated controller has answered, by the rules of spec/leadership.
+// Package decisions judges what a simulated controller has answered, by the rules of spec/designs/leadership.
 //
 // A controller answers only once all that it has decided so far is committed. So it decided each request in a state of the
 // committed log between the call and the return, and some such state must allow the response. In the other direction,

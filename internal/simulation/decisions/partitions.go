@@ -11,7 +11,7 @@ import (
 
 	"github.com/quorate/quorate/internal/simulation/exchange"
 	"github.com/quorate/quorate/kafka/records"
-	"github.com/quorate/quorate/spec/leadership"
+	"github.com/quorate/quorate/spec/designs/leadership"
 )
 
 var rules = leadership.CleanRules()

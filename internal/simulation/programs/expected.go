@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/internal/simulation/simcluster/controllers"
 	"github.com/quorate/quorate/spec/bootstrap"
 	"github.com/quorate/quorate/spec/clusterid"
+	"github.com/quorate/quorate/spec/designs/leadership"
 	"github.com/quorate/quorate/spec/kraft"
-	"github.com/quorate/quorate/spec/leadership"
 )
 
 // This file lists what the runs must reach, so that their checks are not vacuous. All results are keys of [Result].Counts.

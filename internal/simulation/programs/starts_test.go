@@ -7,8 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/quorate/quorate/internal/conformance/defects"
 	"github.com/quorate/quorate/internal/simulation/starts"
-	"github.com/quorate/quorate/traces/defects"
 )
 
 var (

@@ -167,7 +167,7 @@ const (
 	Data         = "Data"
 )
 
-// Creation is the decision of a node with an empty or new directory, which spec/creation specifies. It is an entry of its own, and
+// Creation is the decision of a node with an empty or new directory, which spec/designs/creation specifies. It is an entry of its own, and
 // precedes the first replica on that directory.
 type Creation struct {
 	// Action is one of the constants below.

@@ -24,7 +24,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/impl/registry/cli"
+	"github.com/quorate/quorate/impl/registry/internal/cli"
 )
 
 // shape describes a database and the journal that produces it.

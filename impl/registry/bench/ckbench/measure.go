@@ -15,9 +15,9 @@ import (
 
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/registry"
-	"github.com/quorate/quorate/impl/registry/journal"
-	"github.com/quorate/quorate/impl/registry/objects"
-	"github.com/quorate/quorate/impl/registry/state"
+	"github.com/quorate/quorate/impl/registry/internal/journal"
+	"github.com/quorate/quorate/impl/registry/internal/objects"
+	"github.com/quorate/quorate/impl/registry/internal/state"
 )
 
 // sample holds the raw measurements of a shape.

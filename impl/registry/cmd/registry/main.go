@@ -4,7 +4,7 @@ package main
 import (
 	"os"
 
-	"github.com/quorate/quorate/impl/registry/cli"
+	"github.com/quorate/quorate/impl/registry/internal/cli"
 )
 
 func main() { os.Exit(cli.Main(nil, os.Args[1:])) }

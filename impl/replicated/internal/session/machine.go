@@ -1,5 +1,5 @@
 // Package session wraps a state machine so that each command is executed at most once, however often it
-// is in the log. spec/sessions specifies it.
+// is in the log. spec/designs/sessions specifies it.
 //
 // A client opens a session with a record, and numbers its commands. The machine keeps their results until
 // the client has moved on, and includes them in its snapshots. It depends on nothing but the log.

@@ -26,7 +26,7 @@ func (h *history) Restore(r io.Reader) error {
 	return err
 }
 
-// The cases are the counterexamples of the mutations in spec/sessions. A snapshot replaces the machine
+// The cases are the counterexamples of the mutations in spec/designs/sessions. A snapshot replaces the machine
 // after every record.
 func TestRetries(t *testing.T) {
 	m, id := New(new(history)), ID{Offset: 0, Nonce: 9}

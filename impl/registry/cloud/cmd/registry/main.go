@@ -6,8 +6,8 @@ package main
 import (
 	"os"
 
-	"github.com/quorate/quorate/impl/registry/cli"
 	"github.com/quorate/quorate/impl/registry/cloud"
+	"github.com/quorate/quorate/impl/registry/internal/cli"
 	_ "gocloud.dev/blob/fileblob" // file://
 )
 

@@ -1,0 +1,329 @@
+package modelbased_test
+
+import (
+	"cmp"
+	"errors"
+	"runtime/debug"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/internal/conformance/modelbased"
+	"github.com/quorate/quorate/internal/shared/testlevel"
+	"github.com/quorate/quorate/spec/kraft"
+	"github.com/quorate/quorate/spec/kraft/models"
+)
+
+// walked is a model to walk, with a lower bound on the edges that the code takes. A few edges depend on random
+// choices.
+type walked struct {
+	model   kraft.Model
+	covered int
+}
+
+var silent = kraft.Kinds(kraft.BeginQuorumEpoch)
+
+// exchanges returns a model in which each request is answered at once, and some replicas stand in each epoch.
+func exchanges(name string, m kraft.Model, stand ...kraft.Set) kraft.Model {
+	m.Immediate = kraft.AllKinds
+	m.Name, m.Epochs, m.Stand = name, kraft.Epoch(len(stand)), stand
+	m.Silent, m.InFlight, m.MergeFlush = cmp.Or(m.Silent, silent), 1, true
+	return m
+}
+
+// small lists reduced versions of the specification's models, with fewer replicas.
+var small = []walked{
+	{kraft.Model{Name: "two", Voters: 2, PreVote: kraft.All(2), Epochs: 2, Resigns: 1, InFlight: 1, MergeFlush: true}, 7640},
+	{kraft.Model{Name: "two-upgrade", Voters: 2, PreVote: kraft.SetOf(1), Epochs: 2, Resigns: 1, InFlight: 1, Silent: silent, MergeFlush: true}, 5340},
+	{kraft.Model{Name: "two-check-quorum", Voters: 2, Epochs: 2, Records: 1, Resigns: 1, CheckQuorum: true, InFlight: 1, Silent: silent, MergeFlush: true}, 8770},
+	{kraft.Model{Name: "two-late", Voters: 2, Epochs: 2, Late: 1, InFlight: 2, Silent: silent, Stand: []kraft.Set{kraft.SetOf(1), kraft.SetOf(2)}, MergeFlush: true}, 7220},
+	{kraft.Model{Name: "two-bootstrap", Voters: 2, PreVote: kraft.All(2), Epochs: 2, Records: 1, InFlight: 1, Bootstrap: true, MergeFlush: true}, 4740},
+	{kraft.Model{Name: "two-parked", Voters: 2, Epochs: 1, Records: 1, InFlight: 2, Park: true, Silent: silent, Immediate: kraft.Kinds(kraft.Vote), Stand: []kraft.Set{kraft.SetOf(1)}, MergeFlush: true}, 270},
+	{kraft.Model{Name: "two-reads", Voters: 2, Epochs: 1, Records: 1, Reads: 2, InFlight: 2, Stand: []kraft.Set{kraft.SetOf(1)}, Immediate: kraft.Kinds(kraft.Vote, kraft.Fetch), MergeFlush: true}, 590},
+	{kraft.Model{Name: "two-snapshots", Voters: 2, Epochs: 1, Records: 1, Snapshots: 2, Parts: 2, Crashes: 1, InFlight: 1, Immediate: kraft.Kinds(kraft.Vote, kraft.Fetch), Silent: silent, Stand: []kraft.Set{kraft.SetOf(1)}, MergeFlush: true}, 4490},
+	{kraft.Model{Name: "observer-snapshots", Voters: 2, Observers: 1, Epochs: 1, Snapshots: 2, Parts: 2, InFlight: 1, Immediate: kraft.Kinds(kraft.Vote, kraft.BeginQuorumEpoch, kraft.Fetch), Silent: silent, Stand: []kraft.Set{kraft.SetOf(1)}, MergeFlush: true}, 955},
+	{kraft.Model{Name: "half-truncation", Voters: 3, Epochs: 2, Records: 1, InFlight: 1, Silent: silent, Immediate: kraft.Kinds(kraft.Vote, kraft.BeginQuorumEpoch, kraft.Fetch), Stand: []kraft.Set{kraft.SetOf(1), kraft.SetOf(3)}, MergeFlush: true}, 36_900},
+	{kraft.Model{Name: "three-leaders", Voters: 3, Epochs: 3, Records: 1, InFlight: 1, Silent: silent | kraft.Kinds(kraft.Fetch), Immediate: kraft.Kinds(kraft.Vote, kraft.BeginQuorumEpoch, kraft.Fetch), Stand: []kraft.Set{kraft.SetOf(1), kraft.SetOf(3), kraft.SetOf(1)}, MergeFlush: true}, 3320},
+	{kraft.Model{Name: "single-lost-disk", Voters: 1, PreVote: kraft.All(1), Epochs: 3, Records: 1, Crashes: 1, Disks: 1, InFlight: 1}, 390},
+
+	{exchanges("add", kraft.Model{Voters: 1, Observers: 1, Adds: 1, Updates: 1, Crashes: 1}, kraft.JustA, kraft.AOrB), 1870},
+	{exchanges("add-snapshot", kraft.Model{Voters: 1, Observers: 2, Adds: 1, Changing: kraft.JustB, Snapshots: 1}, kraft.JustA), 5350},
+	{exchanges("remove", kraft.Model{Voters: 2, PreVote: kraft.All(2), Removes: 1, Crashes: 1}, kraft.JustA, kraft.JustB, kraft.JustA), 5020},
+	{exchanges("removed-stands", kraft.Model{
+		Voters: 2, PreVote: kraft.All(2), Removes: 1, Changing: kraft.JustA, Resigns: 1,
+	}, kraft.JustA, kraft.JustA, kraft.JustA), 2490},
+	{exchanges("remove-undone", kraft.Model{Voters: 3, Removes: 1, Changing: kraft.JustB}, kraft.JustA, kraft.JustC), 17640},
+	{exchanges("to-dynamic", kraft.Model{Voters: 2, Removes: 1, Changing: kraft.JustB, BeginsStatic: true}, kraft.JustA), 40},
+	{exchanges("floor", kraft.Model{Voters: 2, Losses: 1, Resigns: 1, Damaged: kraft.JustB}, kraft.JustA, kraft.AOrB), 2710},
+	{exchanges("floor-records", kraft.Model{Voters: 2, Records: 1, Losses: 2, Damaged: kraft.JustB}, kraft.JustA), 910},
+	{exchanges("floor-failover", kraft.Model{Voters: 2, Records: 1, Losses: 1, Damaged: kraft.JustA}, kraft.JustA, kraft.JustB), 5040},
+	{exchanges("floor-add", kraft.Model{Voters: 1, Observers: 1, Adds: 1, Records: 1, Losses: 1, Damaged: kraft.JustB}, kraft.JustA), 1150},
+	{exchanges("floor-add-snapshot", kraft.Model{Voters: 1, Observers: 1, Adds: 1, Snapshots: 1, Losses: 1, Damaged: kraft.JustB}, kraft.JustA), 1690},
+	{exchanges("floor-snapshot", kraft.Model{Voters: 2, Records: 1, Snapshots: 1, Losses: 1, Damaged: kraft.JustB}, kraft.JustA), 1610},
+	{kraft.Model{
+		Name: "floor-unflushed", Voters: 2, Epochs: 1, Records: 1, Losses: 1, Damaged: kraft.JustB, InFlight: 1, Silent: silent,
+		Stand: kraft.Stand(kraft.JustA), Immediate: kraft.Kinds(kraft.Vote, kraft.BeginQuorumEpoch, kraft.Fetch),
+	}, 1170},
+	{kraft.Model{
+		Name: "reads-change", Voters: 2, Observers: 1, Epochs: 1, Reads: 1, Adds: 1, Removes: 1, Changing: kraft.JustC, InFlight: 1,
+		Stand: kraft.Stand(kraft.JustA), Immediate: kraft.Kinds(kraft.Vote, kraft.BeginQuorumEpoch, kraft.Fetch), MergeFlush: true,
+	}, 3290},
+	{exchanges("to-dynamic-snapshot", kraft.Model{Voters: 1, Observers: 1, Updates: 1, Snapshots: 1, BeginsStatic: true}, kraft.JustA), 1120},
+	{exchanges("slow-snapshot", kraft.Model{Voters: 1, Observers: 1, Records: 1, Snapshots: 2, SlowSnapshots: true}, kraft.JustA), 750},
+	{exchanges("snapshot-failover", kraft.Model{Voters: 3, Snapshots: 1}, kraft.JustA, kraft.JustC), 43230},
+	{exchanges("three-pre-votes", kraft.Model{Voters: 3, PreVote: kraft.All(3)}, kraft.JustA), 7520},
+	{exchanges("three-resign", kraft.Model{Voters: 3, Resigns: 1, Silent: kraft.Kinds(kraft.Fetch)}, kraft.JustA, kraft.JustC), 1050},
+	{exchanges("four-votes", kraft.Model{Voters: 4, Silent: kraft.Kinds(kraft.Fetch)}, kraft.JustA), 750},
+	{kraft.Model{
+		Name: "unflushed", Voters: 2, Epochs: 2, Snapshots: 1, InFlight: 1, Stand: kraft.Stand(kraft.JustA, kraft.JustB),
+		Immediate: kraft.Kinds(kraft.Vote, kraft.BeginQuorumEpoch, kraft.Fetch, kraft.FetchSnapshot),
+	}, 800},
+	{kraft.Model{
+		Name: "leader-unflushed", Voters: 3, Epochs: 1, InFlight: 1, Stand: kraft.Stand(kraft.JustA), Silent: silent,
+		Immediate: kraft.Kinds(kraft.Vote, kraft.BeginQuorumEpoch, kraft.Fetch),
+	}, 1200},
+	{kraft.Model{
+		Name: "late-chunk", Voters: 2, PreVote: kraft.JustB, Epochs: 2, Snapshots: 1, Losses: 1, Damaged: kraft.JustB, InFlight: 1,
+		Stand: kraft.Stand(kraft.JustA, kraft.JustA), Resigns: 1, MergeFlush: true, Silent: silent,
+		Immediate: kraft.Kinds(kraft.Vote, kraft.BeginQuorumEpoch, kraft.EndQuorumEpoch, kraft.Fetch),
+	}, 9750},
+	{kraft.Model{
+		Name: "transfer-overtaken", Voters: 1, Observers: 1, Epochs: 2, Snapshots: 1, Parts: 2, Resigns: 1, InFlight: 1, MergeFlush: true,
+		Immediate: kraft.Kinds(kraft.Fetch),
+	}, 640},
+	{exchanges("leader-leaves", kraft.Model{Voters: 3, Removes: 1, Reads: 1, Changing: kraft.JustA}, kraft.JustA), 3510},
+	{exchanges("remove-resign", kraft.Model{Voters: 3, Removes: 1, Resigns: 1, Changing: kraft.JustB}, kraft.JustA), 2960},
+	{exchanges("to-dynamic-three", kraft.Model{Voters: 3, Removes: 1, Changing: kraft.JustB, BeginsStatic: true}, kraft.JustA), 3450},
+	{exchanges("floor-crash", kraft.Model{Voters: 2, Losses: 1, Crashes: 1, Damaged: kraft.JustB}, kraft.JustA), 370},
+	{exchanges("floor-founder", kraft.Model{Voters: 1, Observers: 1, Adds: 1, Losses: 1, Damaged: kraft.JustA}, kraft.JustA), 120},
+	{exchanges("add-pre-votes", kraft.Model{Voters: 2, Observers: 1, PreVote: kraft.All(3), Adds: 1}, kraft.JustA), 2440},
+	{kraft.Model{
+		Name: "floor-reached-alone", Voters: 2, Epochs: 2, Losses: 1, Resigns: 1, Damaged: kraft.JustB, InFlight: 1, Silent: silent,
+		Stand: kraft.Stand(kraft.JustA, kraft.JustA), Immediate: kraft.AllKinds,
+	}, 3150},
+	{exchanges("rejoin", kraft.Model{
+		Voters: 2, Disks: 1, Removes: 1, Adds: 1, Rejoins: true, Changing: kraft.JustB,
+	}, kraft.JustA, kraft.JustB), 430},
+	{exchanges("leader-leaves-reads", kraft.Model{Voters: 2, Removes: 1, Reads: 1, Changing: kraft.JustA}, kraft.JustA), 69},
+	{exchanges("queue", kraft.Model{Voters: 2, Records: 1, Queue: true}, kraft.JustA, kraft.AOrB), 570},
+	{exchanges("skip", kraft.Model{
+		Voters: 1, Observers: 1, Resigns: 1, SkipsEpochs: true,
+	}, kraft.JustA, kraft.JustA, kraft.JustA, kraft.JustA), 130},
+	{exchanges("snapshot-behind", kraft.Model{Voters: 3, Snapshots: 1}, kraft.JustA, kraft.JustC, kraft.JustA), 11390},
+	{kraft.Model{
+		Name: "truncation-unflushed", Voters: 1, Observers: 1, Epochs: 2, Records: 1, Crashes: 1, InFlight: 1, Immediate: kraft.AllKinds,
+	}, 1980},
+	{kraft.Model{
+		Name: "reads-overlap", Voters: 2, Epochs: 1, Records: 1, Reads: 3, OverlapReads: true, InFlight: 2, Stand: kraft.Stand(kraft.JustA),
+		Immediate: kraft.Kinds(kraft.Vote, kraft.Fetch), MergeFlush: true,
+	}, 1560},
+	{exchanges("new-directory", kraft.Model{Voters: 2, Removes: 1, Disks: 1, Changing: kraft.JustB}, kraft.JustA, kraft.JustA), 290},
+}
+
+// narrowed has the states that a replica may have, for the models that would be too large otherwise.
+var narrowed = map[string]func(*kraft.Replica) bool{
+	// Only C has its record of epoch 2. A replaces the record of epoch 1 by a snapshot when it leads again, and only C fetches that.
+	"snapshot-behind": func(r *kraft.Replica) bool {
+		snapshot := r.Snapshots.Latest()
+		switch {
+		case r.ID != kraft.ReplicaC && r.Log.LastEpoch() == 2:
+			return false
+		case r.ID == kraft.ReplicaB:
+			return snapshot.End == 0 && r.Fetching.Snapshot.End == 0
+		case r.ID == kraft.ReplicaC && r.LogStart == 0:
+			return snapshot.End == 0 && r.Log.End() <= 1 && r.Log.LastEpoch() != 1
+		}
+		return snapshot.End == 0 || snapshot.Epoch == 1 && r.Election.Epoch == 3
+	},
+}
+
+// named lists models of the specification by name.
+var named = []struct {
+	name    string
+	covered int
+	large   bool
+}{
+	{"single", 3169, false},
+	{"commit", 27000, true},
+	{"vote-restart", 64700, true},
+	{"truncation", 27880, true},
+	{"observer", 20770, true},
+	{"snapshot", 125_000, true},
+	{"reads", 206_000, true},
+	{"flush", 414_000, true},
+	{"leader-restart", 1_146_000, true},
+	{"check-quorum", 557_000, true},
+	{"upgrade", 285_000, true},
+	{"prevote-exchanges", 170_000, true},
+	{"snapshot-transfer", 1, true},
+	{"snapshot-diverged", 1, true},
+}
+
+func walkedModels(t *testing.T) []walked {
+	list := append([]walked(nil), small...)
+	for _, n := range named {
+		if n.large && !testlevel.AtLeast(testlevel.Release) || testing.Short() && n.name != "single" {
+			continue
+		}
+		m, ok := models.ModelNamed(n.name)
+		require.True(t, ok, n.name)
+		list = append(list, walked{*m, n.covered})
+	}
+	return list
+}
+
+// quickEdges is the size of the largest models that the quick level walks. It takes no random paths.
+const quickEdges = 2000
+
+// TestWalk drives cores through every step of small models that they can take, and then along random paths. After
+// each step the cores must match the specification. make check runs it with -short, without the random paths.
+func TestWalk(t *testing.T) {
+	var actions [kraft.NumActions]int
+	defer debug.SetGCPercent(debug.SetGCPercent(400)) // the cores are short-lived
+	all, walks, seen := walkedModels(t), 0, newCoverage()
+	var bugs *bugTrials
+	if *measureBugs || !testing.Short() && testlevel.AtLeast(testlevel.Merge) {
+		bugs = newBugTrials()
+	}
+	for _, m := range all {
+		t.Run(m.model.Name, func(t *testing.T) {
+			if m.covered > quickEdges {
+				testlevel.Require(t, testlevel.Merge)
+			}
+			walks++
+			g, err := modelbased.ExploreWithin(&m.model, 2_000_000, narrowed[m.model.Name])
+			require.NoError(t, err)
+			w := newWalk(g, nil, seen)
+			seen.bugs = bugs
+			require.NoError(t, w.all())
+			seen.bugs = nil // make check takes no random paths
+			if !testing.Short() && testlevel.AtLeast(testlevel.Merge) {
+				require.NoError(t, w.walkRandomly(1, 200, 200))
+			}
+			t.Log(w.report())
+			counts, total := w.tally(), 0
+			for _, n := range counts {
+				total += n
+			}
+			require.Equal(t, len(g.Edges), total)
+			require.GreaterOrEqual(t, counts[taken], m.covered)
+			for k, covered := range w.covered {
+				if covered {
+					actions[g.Edges[k].Step.Action]++
+				}
+			}
+		})
+	}
+	if walks < len(all) {
+		return // only some models were selected
+	}
+	for a, n := range actions {
+		if id := kraft.ActionID(a); id.Recorded() == id || id == kraft.ActionFinishSnapshot {
+			assert.NotZero(t, n, "no step of %v was taken", id)
+		}
+	}
+	assert.Positive(t, seen.partialFetches)
+	seen.checkGuards(t)
+	seen.checkGoals(t)
+	seen.checkTimers(t)
+	seen.checkWrongInputs(t)
+	if bugs != nil {
+		bugs.check(t)
+	}
+}
+
+// mutant is a core with an injected bug.
+type mutant struct {
+	replica
+	before func(in *core.Input, s core.State)
+	after  func(op *core.Op, s core.State) bool // returns false to drop the effect
+}
+
+func (m *mutant) Step(now core.Ticks, in *core.Input, out *core.Effects) {
+	if m.before != nil {
+		m.before(in, m.State())
+	}
+	m.replica.Step(now, in, out)
+	if m.after == nil {
+		return
+	}
+	kept := out.Ops[:0]
+	for _, op := range out.Ops {
+		if m.after(&op, m.State()) {
+			kept = append(kept, op)
+		}
+	}
+	out.Ops = kept
+}
+
+func response(in *core.Input, kind core.MessageKind) bool {
+	return in.Kind == core.InputResponse && in.Message.Kind == kind
+}
+
+func request(in *core.Input, kind core.MessageKind) bool {
+	return in.Kind == core.InputRequest && in.Message.Kind == kind
+}
+
+// mutants lists bugs, each with a model in which the walk must detect it.
+var mutants = []struct {
+	name, model string
+	before      func(in *core.Input, s core.State)
+	after       func(op *core.Op, s core.State) bool
+}{
+	{name: "every vote is taken for granted", model: "vote-restart", before: func(in *core.Input, _ core.State) {
+		if response(in, core.Vote) {
+			in.Message.Granted = true
+		}
+	}},
+	{name: "a vote is granted whatever the log", model: "truncation", before: func(in *core.Input, s core.State) {
+		if request(in, core.Vote) {
+			in.Message.Offset, in.Message.LastEpoch = 1<<40, max(0, in.Message.Epoch-1)
+		}
+	}},
+	{name: "the quorum-state file is not written", model: "vote-restart", after: func(op *core.Op, _ core.State) bool {
+		return op.Kind != core.OpPersist
+	}},
+	{name: "a truncation does not reach the log", model: "truncation", after: func(op *core.Op, _ core.State) bool {
+		return op.Kind != core.OpTruncate
+	}},
+	{name: "nothing is flushed", model: "commit", after: func(op *core.Op, _ core.State) bool {
+		return op.Kind != core.OpFlush
+	}},
+	{name: "a fetch acknowledges what it asks for", model: "commit", before: func(in *core.Input, s core.State) {
+		if request(in, core.Fetch) && s.Role == core.Leader && in.Message.Offset < s.LogEnd {
+			in.Message.Offset, in.Message.LastEpoch = s.LogEnd, s.LastEpoch
+		}
+	}},
+	{name: "a follower believes any high watermark", model: "observer", before: func(in *core.Input, _ core.State) {
+		if response(in, core.Fetch) {
+			in.Message.HighWatermark = 1 << 40
+		}
+	}},
+	{name: "a follower does not hear that it has diverged", model: "truncation", before: func(in *core.Input, _ core.State) {
+		if response(in, core.Fetch) {
+			in.Message.Diverging = core.NoEpochEnd
+		}
+	}},
+	{name: "a record of a client is not written", model: "single", after: func(op *core.Op, _ core.State) bool {
+		return op.Kind != core.OpAppendData
+	}},
+}
+
+// TestMutants checks that the walk detects injected bugs.
+func TestMutants(t *testing.T) {
+	for _, m := range mutants {
+		t.Run(m.name, func(t *testing.T) {
+			model, ok := models.ModelNamed(m.model)
+			require.True(t, ok)
+			g, err := modelbased.Explore(model, 100_000)
+			require.NoError(t, err)
+			w := newWalk(g, func(r replica) replica { return &mutant{replica: r, before: m.before, after: m.after} }, newCoverage())
+			err = w.all()
+			var f *failure
+			require.True(t, errors.As(err, &f), "not found: %v", err)
+			t.Logf("after %d steps of cores: %.300v", w.steps, err)
+		})
+	}
+}

@@ -1,0 +1,51 @@
+package story_test
+
+import (
+	"errors"
+	"testing"
+
+	"github.com/cockroachdb/datadriven"
+	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/internal/conformance/story"
+)
+
+// Both the specification and the implementation run every story, and both must print the output in the script.
+func TestStories(t *testing.T) {
+	casts := []struct {
+		name string
+		new  func(story.Cluster) (story.Cast, error)
+	}{{"spec", story.NewSpec}, {"core", newCore}}
+	for _, c := range casts {
+		t.Run(c.name, func(t *testing.T) {
+			datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
+				p := story.Play{New: c.new}
+				datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
+					var args []string
+					for _, a := range d.CmdArgs {
+						args = append(args, a.String())
+					}
+					out, err := p.Command(d.Cmd, args)
+					if err != nil {
+						return "error: " + err.Error() + "\n"
+					}
+					return out
+				})
+			})
+		})
+	}
+}
+
+func TestAdaptPlaysACastWithoutRefused(t *testing.T) {
+	p := story.Play{New: func(c story.Cluster) (story.Cast, error) {
+		cast, err := story.NewSpec(c)
+		return story.Adapt(struct{ story.LegacyCast }{cast}), err
+	}}
+	_, err := p.Command("cluster", []string{"voters=3"})
+	require.NoError(t, err)
+	out, err := p.Command("timeout", []string{"A"})
+	require.NoError(t, err)
+	require.Contains(t, out, "Prospective")
+	_, err = p.Command("refused", []string{"A"})
+	require.ErrorIs(t, err, errors.ErrUnsupported)
+}
