@@ -35,6 +35,17 @@ type (
 	System[R, M, G comparable] = contract.System[R, M, G]
 )
 
+// The types that the methods of a [System] take and return. Package contract documents them.
+type (
+	Budget          = contract.Budget
+	BudgetInfo      = contract.BudgetInfo
+	Fate[M any]     = contract.Fate[M]
+	Fates[M any]    = contract.Fates[M]
+	Route           = contract.Route
+	Steps[R, M any] = contract.Steps[R, M]
+	View[R any]     = contract.View[R]
+)
+
 // Kinds of properties.
 const (
 	Invariant = contract.Invariant // holds in every reachable state

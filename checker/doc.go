@@ -18,9 +18,7 @@
 //	ask        disabled actions, differences between variants, state graphs, and trace replay
 //	liveness   liveness properties
 //	simulate   random behaviours of models that are too large to explore
-//	proof      inductive proofs, tested on random states
 //	linear     linearizability of histories
 //
-// The deprecated names in this package are aliases for names in those packages. docs/low-level-api.md is the guide to this
-// package. Most users start with package model and docs/checker.md.
+// docs/low-level-api.md is the guide to this package. Most users start with package model and docs/checker.md.
 package checker

@@ -8,7 +8,9 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/checker"
+	"github.com/quorate/quorate/checker/ask"
 	"github.com/quorate/quorate/checker/examples/lease"
+	"github.com/quorate/quorate/checker/report"
 )
 
 func ExampleRun() {
@@ -47,7 +49,7 @@ func ExampleRun_counterexample() {
 	v := r.Violations[0]
 	last := v.Trace[len(v.Trace)-1]
 	fmt.Println(v.Property, "after", last.Actor, last.Step)
-	for _, c := range checker.Changes(v.Trace[len(v.Trace)-2].Fields, last.Fields) {
+	for _, c := range report.Changes(v.Trace[len(v.Trace)-2].Fields, last.Fields) {
 		fmt.Println(c)
 	}
 	// Output:
@@ -73,7 +75,7 @@ func ExampleFind() {
 
 func ExampleGraph() {
 	m, _ := lease.New(1, 1)
-	g, err := checker.Graph(m, 10)
+	g, err := ask.Graph(m, 10)
 	if err != nil {
 		fmt.Println(err)
 		return
@@ -82,8 +84,8 @@ func ExampleGraph() {
 		fmt.Println(s.Source, s.Step, s.Target)
 	}
 	m, _ = lease.New(4, 9)
-	_, err = checker.Graph(m, 10)
-	fmt.Println(errors.Is(err, checker.ErrTooManyStates))
+	_, err = ask.Graph(m, 10)
+	fmt.Println(errors.Is(err, ask.ErrTooManyStates))
 	// Output:
 	// 0 Acquire(token 1) 1
 	// 1 Write(token 1) 2
@@ -93,7 +95,7 @@ func ExampleGraph() {
 
 // A trace may omit variables of a state.
 func ExampleReplay() {
-	trace, err := checker.ReadITF(strings.NewReader(`{"states": [
+	trace, err := report.ReadITF(strings.NewReader(`{"states": [
 		{"lock": {"holder": "nobody"}},
 		{"lock": {"holder": "c1"}},
 		{"lock": {"holder": "c2"}}]}`))
@@ -102,7 +104,7 @@ func ExampleReplay() {
 		return
 	}
 	m, _ := lease.New(2, 2)
-	r, err := checker.Replay(context.Background(), m, trace, 1000)
+	r, err := ask.Replay(context.Background(), m, trace, 1000)
 	if err != nil {
 		fmt.Println(err)
 		return
@@ -141,7 +143,7 @@ func ExampleResult_WriteText() {
 		fmt.Println(err)
 		return
 	}
-	_ = checker.WriteTrace(os.Stdout, r.Witness)
+	_ = report.WriteTrace(os.Stdout, r.Witness)
 	// Output:
 	//     0  initial state
 	//          c1: believes no lock

@@ -14,15 +14,9 @@ type Tolerated = step.Tolerated
 
 // Tolerated differences.
 const (
-	LeaderForgetsVote  = step.LeaderForgetsVote
-	OldFollowerNoVote  = step.OldFollowerNoVote
-	ParkedFetchRefused = step.ParkedFetchRefused
-	ReadNotOnWire      = step.ReadNotOnWire
-	DiedBeforeSending  = step.DiedBeforeSending
-	ElectionRewritten  = step.ElectionRewritten
-	ResignedForgets    = step.ResignedForgets
-	ObserverRefuses    = step.ObserverRefuses
-	OutsiderFetched    = step.OutsiderFetched
+	LeaderForgetsVote = step.LeaderForgetsVote
+	OldFollowerNoVote = step.OldFollowerNoVote
+	ObserverRefuses   = step.ObserverRefuses
 )
 
 // Differences are the tolerated differences with the reasons.

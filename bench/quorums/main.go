@@ -130,7 +130,7 @@ func (o *options) choose(only, clients string) error {
 	}
 	switch {
 	case only != "":
-		o.names = strings.Split(strings.ReplaceAll(only, "floor", "baseline"), ",") // its name up to 0.10
+		o.names = strings.Split(only, ",")
 	case o.pattern != "":
 		o.names = slices.DeleteFunc(append([]string{embedded, again}, peers...), func(name string) bool { return !slices.Contains(known, name) })
 	case o.delay > 0:

@@ -26,24 +26,12 @@ type Runnable interface {
 func Erase[S any](spec explore.Spec[S]) Runnable { return erased{spec: explore.Erase(spec)} }
 
 type erased struct {
-	spec        *explore.Erased
-	without     *func(contract.ActionID) map[string]Runnable // see WithDroppedGuards
-	uncorrected *func() (Runnable, error)                    // see WithUncorrected
-	superseded  *superseded                                  // see WithSuperseded
+	spec    *explore.Erased
+	without *func(contract.ActionID) map[string]Runnable // see WithDroppedGuards
 }
 
 func (e erased) Info() *contract.Info { return e.spec.Info() }
 func (e erased) Run(opt explore.Options) (*report.Result, error) {
-	former, err := e.superseded.resumedBy(&opt)
-	if err != nil {
-		return nil, err
-	}
-	if former != nil {
-		return e.superseded.run(former, opt)
-	}
-	if e.uncorrected != nil && e.Info().Correction != "" && explore.ResumesUncorrected(&opt) {
-		return e.runUncorrected(opt)
-	}
 	return explore.RunErased(e.spec, opt)
 }
 func (e erased) Find(predicate string, opt explore.Options) (*report.Result, error) {

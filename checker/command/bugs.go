@@ -74,7 +74,7 @@ func (p *Program) modulesNamed(only, known []string) ([]*module.Module, error) {
 	}
 	var selected []*module.Module
 	for _, m := range p.Modules {
-		if len(only) == 0 && !m.Deprecated || slices.Contains(only, m.Name) {
+		if len(only) == 0 || slices.Contains(only, m.Name) {
 			selected = append(selected, m)
 		} else if part := m.OfTopics(only); part != nil {
 			selected = append(selected, part)

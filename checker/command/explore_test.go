@@ -75,7 +75,6 @@ func TestExplorerDrawsANetwork(t *testing.T) {
 	type net = model.Network[string]
 	m := model.New("ping", net{Lossy: true})
 	m.Action("Greet", func(n *net) bool { n.Broadcast(0, model.Range[model.Actor](4), "hello"); return true })
-	//lint:ignore SA1019 Only this form takes a state that is a network.
 	model.Receive(m, "Get", func(n *net) *net { return n }, func(*net, model.Envelope[string]) bool { return true })
 	runnable, err := m.Module().Models[0].New(module.Variant{})
 	require.NoError(t, err)

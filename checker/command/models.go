@@ -46,7 +46,7 @@ name for -set and for files, the value, and the allowed values.`,
 			if len(args) == 1 {
 				return p.showModel(tw, args[0])
 			}
-			list, families := gate.Cases(p.current())
+			list, families := gate.Cases(p.Modules)
 			if !all && len(list)+len(families) > fewModels {
 				return p.summarizeModules(cmd.OutOrStdout())
 			}
@@ -76,11 +76,6 @@ name for -set and for files, the value, and the allowed values.`,
 	return cmd
 }
 
-// current returns the modules that listings show. A deprecated one can still be selected by its name.
-func (p *Program) current() []*module.Module {
-	return slices.DeleteFunc(slices.Clone(p.Modules), func(m *module.Module) bool { return m.Deprecated })
-}
-
 // fewModels is the largest number of models that are listed in full without -all.
 const fewModels = 30
 
@@ -90,7 +85,7 @@ const joiner = "\x00"
 // summarizeModules writes each module with the names of its models, and counts the generated ones.
 func (p *Program) summarizeModules(w io.Writer) error {
 	var b strings.Builder
-	for _, m := range p.current() {
+	for _, m := range p.Modules {
 		var names, deep, live []string
 		generated := 0
 		for _, model := range slices.Concat(m.Models, m.Families) {

@@ -213,9 +213,6 @@ const NotPinned = "NOT AS PINNED"
 // checkPins compares the counts of a run with the pinned counts. It ignores pins that are 0, and runs that ended at
 // a violation.
 func (c *Case) checkPins(r *checker.Result, note string) (Verdict, string) {
-	if r.Correction != "" {
-		return Holds, "The pins are for the corrected rules, and were not compared."
-	}
 	distinct := r.Distinct
 	if r.Symmetry > 0 {
 		distinct = r.Unreduced

@@ -174,8 +174,8 @@ func restoreQueues[M any](reordered, original []Envelope[M]) {
 // network gets name+"Again", which leaves a copy at the head of the queue, and shares the guards and properties of
 // the result but not its fairness. Call Receive once for each network.
 //
-// Deprecated: Use [Actors.On] or [Actors.Receive], whose steps are cached and which monitors see. A handler that has to
-// read other nodes can have a guard of [Rule.When].
+// The handler sees the whole state, so its steps are not cached, and monitors do not see them. [Actors.On] and
+// [Actors.Receive] have neither limit, and can read other nodes in a guard of [Rule.When].
 func Receive[S, M any](m *Model[S], name string, network func(s *S) *Network[M], handle func(s *S, e Envelope[M]) bool) *Rule[S] {
 	receive, _, _ := addReceive(m, name, network, true, nil, handle)
 	return (*Rule[S])(receive)

@@ -56,11 +56,6 @@ type Listing[M, R any] struct {
 	// Release, if set, changes the rules to those of a released implementation; see [Variant.Release]. It returns an
 	// error that wraps [ErrNoVariant] if the release cannot run the model.
 	Release func(m *M, r *R, release, fixed string) error
-	// Uncorrect, if set, undoes the [contract.Info.Correction] of the rules, for a checkpoint that precedes it.
-	Uncorrect func(*R)
-	// Superseded, if set, returns a model as an earlier release defined it, and a description of the change since. It returns
-	// nil for a model that has not changed. The two must differ in [contract.Info.Constants], by which a checkpoint selects one.
-	Superseded func(*M) (former *M, correction string)
 	// New builds a model with the given rules and dropped guard.
 	New func(*M, *R, Drop) Subject
 }

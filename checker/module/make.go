@@ -97,7 +97,7 @@ func (b *builder[M, R]) rename(m *M, name string) {
 func (b *builder[M, R]) model(m *M) *Model {
 	about := b.About(m)
 	about.module = b.module
-	about.made = func(v Variant) (Subject, error) { return b.resumable(m, v) }
+	about.made = func(v Variant) (Subject, error) { return b.make(m, v, b.cleanRules()) }
 	about.watch = func(set *refusalSet) Subject { return b.New(m, b.cleanRules(), Drop{refusals: set}) }
 	about.set = func(list []Setting) (*Model, error) { return b.changed(m, about.Name, list) }
 	about.values = func() (list []Value) {
@@ -169,42 +169,6 @@ func (b *builder[M, R]) cleanRules() *R {
 		return b.Clean()
 	}
 	return new(R)
-}
-
-// resumable builds a variant of a model, which also resumes the checkpoints that precede a correction of the model or its rules.
-func (b *builder[M, R]) resumable(m *M, v Variant) (Subject, error) {
-	s, err := b.withUncorrectedRules(m, v)
-	c, ok := s.Runnable.(correctable)
-	if !ok || b.Superseded == nil {
-		return s, err
-	}
-	if earlier, correction := b.Superseded(m); earlier != nil {
-		s.Runnable = c.WithSuperseded(func() (checker.Runnable, error) {
-			former, err := b.withUncorrectedRules(earlier, v)
-			return former.Runnable, err
-		}, correction)
-	}
-	return s, err
-}
-
-// withUncorrectedRules is the part of resumable for a correction of the rules.
-func (b *builder[M, R]) withUncorrectedRules(m *M, v Variant) (Subject, error) {
-	s, err := b.make(m, v, b.cleanRules())
-	if c, ok := s.Runnable.(correctable); ok && b.Uncorrect != nil {
-		s.Runnable = c.WithUncorrected(func() (checker.Runnable, error) {
-			rules := b.cleanRules()
-			b.Uncorrect(rules)
-			former, err := b.make(m, v, rules)
-			return former.Runnable, err
-		})
-	}
-	return s, err
-}
-
-// correctable is implemented by the result of checker.Erase.
-type correctable interface {
-	WithUncorrected(build func() (checker.Runnable, error)) checker.Runnable
-	WithSuperseded(build func() (checker.Runnable, error), correction string) checker.Runnable
 }
 
 // make builds a variant of a model, by changing some rules.

@@ -20,7 +20,6 @@ func (r *Result) WriteSummary(w io.Writer) error {
 	p := &Printer{W: w}
 	p.Line("%s: %s", r.Spec, r.Status)
 	p.Assumptions(r.Assumptions)
-	p.correction(r)
 	p.totals(r)
 	var guarantees, bounds []string
 	var goals, reached, taken int

@@ -22,20 +22,12 @@ func (r *Result) WriteBrief(w io.Writer) error {
 // HasBehaviour reports whether there is a counterexample or a witness.
 func (r *Result) HasBehaviour() bool { return len(r.Violations)+len(r.Witness)+len(r.Witnesses) > 0 }
 
-func (p *Printer) correction(r *Result) {
-	if r.Correction != "" {
-		p.paragraph("  ", "this result is for the rules that the checkpoint began with, which have been corrected since: "+
-			r.Correction+". Run the search from the start to check today's rules")
-	}
-}
-
 func (r *Result) write(p *Printer) error {
 	p.Line("%s: %s%s", r.Spec, r.Status, r.reason())
 	if r.Vacuity != "" {
 		p.paragraph("  ", r.Vacuity)
 	}
 	p.Assumptions(r.Assumptions)
-	p.correction(r)
 	if r.OtherBuild {
 		p.paragraph("  ", "another build of this program checked the states before the checkpoint: if the model was edited since then, run it from the start")
 	}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/quorate/quorate/traces/kafkalog"
+	"github.com/quorate/quorate/internal/doctor/timeline"
 )
 
 func newKafkaLog() *cobra.Command {
@@ -31,15 +31,15 @@ Exit codes: 0 a timeline was printed, 2 an unreadable file, or no line about a q
   kubectl logs my-cluster-controller-3 | quorate kafka-log -`,
 		Args: some("kafka-log: no logs given: name the logs of all controllers, or their directory"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			timeline, err := kafkalog.ReadTimeline(args...)
-			if timeline.Empty() {
+			account, err := timeline.ReadTimeline(args...)
+			if account.Empty() {
 				return err
 			}
 			w := cmd.OutOrStdout()
 			if asJSON {
-				return errors.Join(json.NewEncoder(w).Encode(timeline), err)
+				return errors.Join(json.NewEncoder(w).Encode(account), err)
 			}
-			_, wrong := fmt.Fprint(w, timeline.Text())
+			_, wrong := fmt.Fprint(w, account.Text())
 			return errors.Join(wrong, err)
 		},
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/quorate/quorate/traces/kafkalog"
+	"github.com/quorate/quorate/internal/doctor/timeline"
 )
 
 // kafka-log builds a timeline from logs of any level, as text or JSON.
@@ -24,10 +24,10 @@ func TestKafkaLog(t *testing.T) {
 
 	code, stdout, stderr = quorate(append(logs, "-json")...)
 	require.Equal(t, exitHolds, code, stderr)
-	var account kafkalog.Timeline
+	var account timeline.Timeline
 	require.NoError(t, json.Unmarshal([]byte(stdout), &account))
 	require.Equal(t, []int32{1, 2, 3}, account.Voters)
-	require.Equal(t, kafkalog.Killed, account.First.Kind)
+	require.Equal(t, timeline.Killed, account.First.Kind)
 
 	other := filepath.Join(t.TempDir(), "other.log")
 	require.NoError(t, os.WriteFile(other, []byte("something else\n"), 0o600))

@@ -21,11 +21,6 @@ func TestModelsListing(t *testing.T) {
 	assert.NotContains(t, short, "voters-1-with-")
 	inShort, inLong := strings.Fields(short), strings.Fields(long)
 	for _, m := range program.Modules {
-		if m.Deprecated {
-			assert.NotContains(t, short+long, m.Models[0].Why)
-			assert.NotContains(t, short, m.Doc)
-			continue
-		}
 		assert.Contains(t, short, m.Name+": "+m.Doc)
 		generated := 0
 		for _, model := range slices.Concat(m.Models, m.Families) {

@@ -18,12 +18,11 @@ import (
 	"github.com/quorate/quorate/internal/proof/kraftproof"
 	"github.com/quorate/quorate/internal/proof/logic"
 	"github.com/quorate/quorate/spec/composed"
-	"github.com/quorate/quorate/spec/kraft/proofs" //lint:ignore SA1019 released command lines must keep working
 )
 
 // refinedTargets returns the targets to which the changes of the rules apply, and the model of the mutation, if any.
 func (f *proveFlags) refinedTargets(t *logic.Theory) (list []kraftproof.Target, model string, err error) {
-	_, isOfKRaft := proofs.ProofMutationNamed(f.mutate)
+	_, isOfKRaft := proofMutationNamed(f.mutate)
 	mu, ok := module.Named(composedproof.Mutations(), func(mu *composed.Mutation) bool { return mu.ID == f.mutate })
 	if ok && !isOfKRaft {
 		if f.guard != "" || f.release != "" {
@@ -93,7 +92,7 @@ func (f *proveFlags) proveRefinement(cmd *cobra.Command) error {
 		return command.Violated
 	}
 	ctx, limits := command.Context(cmd), kraftproof.Quick
-	if _, mutatesKRaft := proofs.ProofMutationNamed(f.mutate); f.deep || f.models != nil || mutatesKRaft {
+	if _, mutatesKRaft := proofMutationNamed(f.mutate); f.deep || f.models != nil || mutatesKRaft {
 		limits = kraftproof.Deep
 	}
 	limits.Workers, limits.Seed = f.workers, f.seed

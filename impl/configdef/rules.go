@@ -321,32 +321,9 @@ func Parses(resource int8, name, value string) bool {
 	return want == ""
 }
 
-// Known reports whether a resource may have a key in the newest release.
-func Known(resource int8, name string) bool { return Rules{}.checkName(resource, name) == nil }
-
-// Initial returns the list that APPEND and SUBTRACT start from in the newest release.
-func Initial(resource int8, name string) string {
-	if value, isList := (Rules{}).ListDefault(resource, name); isList {
-		return value
-	}
-	return ""
-}
-
 // Wrong returns why a single value is invalid in the newest release, or "" if it is valid.
 func Wrong(resource int8, name, value string) string {
 	if err := cmp.Or(Rules{}.checkName(resource, name), Rules{}.checkValue(resource, name, value)); err != nil {
-		return err.Message
-	}
-	return ""
-}
-
-// Conflict returns why a topic's compaction lags contradict each other, or "" if they do not. value returns ""
-// for a key that is not set.
-//
-// Deprecated: [Rules.Validate] checks all rules that span several keys.
-func Conflict(value func(name string) string) string {
-	const least, most = "min.compaction.lag.ms", "max.compaction.lag.ms"
-	if err := (Rules{}).checkTopic(nil, ValuesOf(map[string]string{least: value(least), most: value(most)})); err != nil {
 		return err.Message
 	}
 	return ""

@@ -95,9 +95,6 @@ func (d *Driver) Digest() (uint64, bool) { return d.log.Digest(), !d.rebased }
 // Recovered describes the torn tail that Open cut off, if any.
 func (d *Driver) Recovered() log.Recovered { return d.recovered }
 
-// Events returns the number of events recorded in this incarnation.
-func (d *Driver) Events() int64 { return d.seq }
-
 // Flush makes the log durable, as OpFlush asks.
 func (d *Driver) Flush() error { return d.log.Flush() }
 

@@ -57,14 +57,6 @@ func ReadMarks(fsys fs.FS, dir string) (Marks, error) {
 // Flushed returns an offset up to which the log is known to have been flushed.
 func (m Marks) Flushed() int64 { return m.flushed }
 
-// ReadFlushed returns an offset up to which the log in dir is known to have been flushed, without reading its
-// segments. It changes nothing. If a file is damaged, it returns the error and the offset that the other files
-// imply.
-func ReadFlushed(fsys fs.FS, dir string) (int64, error) {
-	m, err := ReadMarks(fsys, dir)
-	return m.flushed, err
-}
-
 // ResetMarks makes the small files of a closed log agree with its repaired segments, which must be durable and hold the offsets
 // from start to end. epoch is that of the record before start. It deletes the files that [Open] derives from the batches.
 func ResetMarks(fsys fs.FS, dir string, start int64, epoch int32, end int64) error {

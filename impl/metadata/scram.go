@@ -99,15 +99,3 @@ func (c ScramCredential) record() records.Record {
 func (c ScramCredential) String() string {
 	return fmt.Sprintf("%s of %q, %d iterations", c.Mechanism, c.Name, c.Iterations)
 }
-
-// CredentialOf returns the user and mechanism in the body of a UserScramCredentialRecord or a
-// RemoveUserScramCredentialRecord.
-func CredentialOf(body []byte) (name string, m ScramMechanism, err error) {
-	var set records.UserScramCredentialRecord
-	if records.DecodeBody(body, &set, 0) == nil {
-		return set.Name, ScramMechanism(set.Mechanism), nil
-	}
-	var removed records.RemoveUserScramCredentialRecord
-	err = records.DecodeBody(body, &removed, 0)
-	return removed.Name, ScramMechanism(removed.Mechanism), err
-}

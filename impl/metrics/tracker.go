@@ -99,11 +99,6 @@ func (t *Tracker) SetNotVoting(is bool) {
 	t.notVoting = is
 }
 
-// SetDamaged records that the node has stopped to repair its directory.
-func (t *Tracker) SetDamaged(text string) {
-	t.SetImpaired(node.Impairment{Cause: node.CauseDamage, Text: text})
-}
-
 // SetImpaired records the impairment for which no replica runs. An empty text ends it.
 func (t *Tracker) SetImpaired(i node.Impairment) {
 	t.mu.Lock()
@@ -116,14 +111,6 @@ func (t *Tracker) WatchRepairs(count func() uint64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.moreRepairs = count
-}
-
-// Repaired records the end of a repair.
-func (t *Tracker) Repaired() {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.absence = node.Impairment{}
-	t.repairs++
 }
 
 // Stepped implements [node.Observer].

@@ -1,9 +1,7 @@
 package node
 
 import (
-	"context"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"runtime/debug"
@@ -193,40 +191,4 @@ func TestZeroCheckpointBeforeKIP1170(t *testing.T) {
 	require.Equal(t, []string{"first", "a"}, of.texts())
 	_, times, _ := of.loadedBootstrap()
 	require.Zero(t, times)
-}
-
-// A node without a cluster id stops rather than follow a second leader. Once it knows the id, it follows any
-// leader.
-func TestOneLeaderWithoutClusterID(t *testing.T) {
-	t.Parallel()
-	c := newSteadyCluster(t, 3, true, nil)
-	leader := c.leader()
-	watch := func(id core.ReplicaID) *Node {
-		cfg := c.config(0)
-		cfg.ID, cfg.Dir, cfg.Trace, cfg.ClusterID, cfg.Discover = id, filepath.Join(c.dir, fmt.Sprint(id)), "", "", true
-		n, err := Start(cfg)
-		require.NoError(t, err)
-		t.Cleanup(n.Kill)
-		return n
-	}
-	observer := watch(9)
-	require.Eventually(t, func() bool { return observer.Leader() == core.ReplicaID(leader+1) }, time.Minute, time.Millisecond)
-	c.append("a")
-	require.Eventually(t, func() bool { return len(observer.Values(0)) == 1 }, time.Minute, time.Millisecond)
-	known := watch(8)
-	require.Eventually(t, func() bool { return known.Leader() == core.ReplicaID(leader+1) }, time.Minute, time.Millisecond)
-	known.LearnClusterID("test")
-	require.Equal(t, "test", known.ClusterID())
-	c.kill(leader)
-	select {
-	case <-observer.Done():
-	case <-time.After(time.Minute):
-		require.Fail(t, "it follows another leader")
-	}
-	require.ErrorIs(t, observer.Err(), ErrOtherLeader)
-	c.append("b")
-	require.Eventually(t, func() bool { return len(known.Values(0)) == 2 }, time.Minute, time.Millisecond)
-	require.NoError(t, known.Err())
-	_, err := known.Read(context.Background())
-	require.ErrorIs(t, err, ErrNotLeader, fmt.Sprint(err))
 }

@@ -87,11 +87,6 @@ type Config struct {
 	Properties string
 	// Embedded makes [Node.Trouble] give advice in the terms of package replicated instead of kraftd.
 	Embedded bool
-	// Discover marks an observer that has yet to learn its cluster id. It cannot verify that two leaders
-	// belong to one cluster, so it stops with [ErrOtherLeader] instead of following a second one.
-	//
-	// Deprecated: the leaders of two clusters may have the same id. Set ClusterID before the node starts.
-	Discover bool
 	// LoadsZeroAsSnapshot makes the machine load the zero checkpoint as committed state, as Kafka did
 	// before KIP-1170. It is for tests of upgrades.
 	LoadsZeroAsSnapshot bool

@@ -19,10 +19,6 @@ var ErrNoSnapshot = errors.New("the state machine has no snapshot of its current
 // ErrMachineBusy means that a stopped node has given up on its [Machine] after [Config].MachineTimeout.
 var ErrMachineBusy = errors.New("a call of the state machine has not returned")
 
-// ErrOtherLeader stops a node that does not know its cluster id and would follow a second leader. Discard the
-// node's log before restarting it (KIP-1262).
-var ErrOtherLeader = loop.ErrOtherLeader
-
 // ErrOtherHistory is wrapped by the error of a node whose log and whose leader's have different records at the same offset
 // and epoch. The node has appended none of that leader's records (docs/recovery.md).
 var ErrOtherHistory = loop.ErrOtherHistory

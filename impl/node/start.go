@@ -179,7 +179,7 @@ func (n *Node) open() (err error) {
 	n.votesAt = n.storedSpan()
 	cfg := loop.Config{
 		Core: n.coreCfg, Incarnation: n.incarnation, Start: n.start, Driver: n.storage, Dir: n.cfg.Dir, LogDir: n.logDir(),
-		Codec: n.codec, Dialer: &n.dialer, Addresses: &n.addresses, Recorder: n.recorder, Discover: n.cfg.Discover,
+		Codec: n.codec, Dialer: &n.dialer, Addresses: &n.addresses, Recorder: n.recorder,
 		UseVoters: n.useVoters, CheckVoter: n.probeVoter, PrepareSnapshot: n.prepareSnapshot,
 		Incomplete: n.completer.wanted, Repaired: last.Repaired, RetryCheckpoints: n.cfg.ShortageTimeout > 0,
 	}

@@ -44,13 +44,10 @@ func (a *attempts) note(r message) {
 
 // commandsPerAttempt returns how many commands the leader takes at once, or 0 if there is no leader.
 func (n *Node) commandsPerAttempt() int {
-	switch s := n.node.State(); {
-	case !knowsLeader(s):
-		return 0
-	case s.Role == core.Leader || n.leaderTakesLongCalls.Load():
+	if knowsLeader(n.node.State()) {
 		return maxLongCall
 	}
-	return maxCallRequests - 1
+	return 0
 }
 
 // attempt passes commands to the leader once, in their order, and returns a response for each.

@@ -118,7 +118,7 @@ func (n *Node) completeCheckpoint(r node.SnapshotReader) (func(node.SnapshotWrit
 }
 
 // prepareSnapshot refuses a snapshot from the leader that this node could not load.
-func (n *Node) prepareSnapshot(ctx context.Context, r node.SnapshotReader) error {
+func (n *Node) prepareSnapshot(_ context.Context, r node.SnapshotReader) error {
 	<-n.started
 	header, err := readHeader(r)
 	switch {
@@ -127,7 +127,7 @@ func (n *Node) prepareSnapshot(ctx context.Context, r node.SnapshotReader) error
 	case header.OnDisk && !n.machine.OnDisk():
 		return errors.New("the leader has a DiskMachine, and this node has not")
 	case !header.HasState:
-		return n.stageFromLeader(ctx, r, header.Need)
+		return errors.New("the leader has sent a checkpoint without its state, as only releases before 0.11 do: upgrade the leader")
 	}
 	return nil
 }
@@ -285,4 +285,14 @@ func (c *Config) checkMachine(cfg *node.Config, index int64) error {
 	}
 	return fmt.Errorf("%s is new, but the state machine already has index %d: "+
 		"check that the node's volume is mounted, or start with an empty machine", c.Dir, index)
+}
+
+// dropPartialStates deletes what an interrupted transfer has left.
+func dropPartialStates(cfg *node.Config) error {
+	dir := path.Join(cfg.Dir, stateDir)
+	names, err := listDir(fileSystem(cfg), dir)
+	if len(names) > 0 {
+		_, err = snapshot.Recover(fileSystem(cfg), dir)
+	}
+	return err
 }

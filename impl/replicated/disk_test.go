@@ -274,28 +274,6 @@ func TestCheckpointIsCompletedLate(t *testing.T) {
 	}, time.Minute, time.Millisecond)
 }
 
-// In a rolling upgrade, a node catches up from a leader that does not complete its checkpoints.
-func TestDiskMachineFollowsOldLeader(t *testing.T) {
-	t.Parallel()
-	ctx, d := testContext(t), newDatabase()
-	first := open(t, replicated.Config{Bootstrap: true, Machine: d})
-	second := open(t, replicated.Config{ID: 1, Join: []string{first.cfg.Addr}, Observer: true, Machine: newDatabase()})
-	require.NoError(t, second.Close())
-	require.NoError(t, first.Close()) // so that it keeps no log for the second
-	first.cfg.Machine = d
-	first = open(t, first.cfg)
-	must(first.Apply(ctx, []byte("5")))
-	trim(t, first)
-	require.NoError(t, first.Close())
-
-	defer must(first.StartAsOldLeader(must(json.Marshal(d.now)))).Close()
-	second = reopen(t, second.cfg, newDatabase())
-	require.Eventually(t, func() bool {
-		sum, _ := second.QueryStale(nil)
-		return string(sum) == "5"
-	}, time.Minute, time.Millisecond)
-}
-
 // A cluster whose machine was in memory continues with an empty DiskMachine.
 func TestSwitchToDiskMachine(t *testing.T) {
 	t.Parallel()

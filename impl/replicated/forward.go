@@ -129,29 +129,25 @@ func areMostlyAbandoned(commands []message) bool {
 	return 2*abandoned > all
 }
 
+const reasonOldLeader = "the leader runs a release before 0.11, which does not report its progress: upgrade it"
+
 // callWithCost is call for commands. It also asks for the cost of a command, and how far the leader has applied its log.
 // The context must end when the leader changes.
 func (n *Node) callWithCost(leadership context.Context, requests []message) []message {
 	responses := n.call(leadership, append(requests, message{kind: kindCost}))
 	responses, last := responses[:len(requests)], responses[len(requests)]
-	report := parseLeaderReport(last)
+	report, isComplete := parseLeaderReport(last)
+	if !isComplete && slices.ContainsFunc(responses, func(r message) bool { return r.kind == kindOK }) {
+		// Without the leader's offset, a local read could miss these commands.
+		return slices.Repeat([]message{failure(kindUnknown, reasonOldLeader)}, len(requests))
+	}
 	// A report of a former leader must not outlive the reset in observeLeader.
-	if last.kind == kindOK && leadership.Err() == nil {
+	if isComplete && leadership.Err() == nil {
 		n.leaderCost.Store(max(0, report.cost))
 	}
-	n.leaderTakesLongCalls.Store(report.maxCommands >= maxLongCall && leadership.Err() == nil)
-	applied := report.applied
-	isOK := func(r message) bool { return r.kind == kindOK }
-	if applied == 0 && slices.ContainsFunc(responses, isOK) { // an older version does not tell, but a read index is no lower
-		index := n.call(leadership, []message{{kind: kindRead}})[0]
-		if index.kind != kindOK { // local reads could not wait for these commands
-			return slices.Repeat([]message{{kind: kindUnknown, body: index.body}}, len(requests))
-		}
-		applied, _ = binary.Varint(index.body)
-	}
-	n.noteCommit(applied)
+	n.noteCommit(report.applied)
 	for i := range responses {
-		responses[i].applied = applied
+		responses[i].applied = report.applied
 	}
 	return responses
 }
@@ -184,7 +180,7 @@ func (n *Node) encodeCall(requests ...message) []byte {
 	return encode(append([]message{{kind: kindCluster, body: []byte(n.cfg.ClusterID)}}, requests...))
 }
 
-// isFromWrongNode reports whether the sender of a response does not lead this cluster. Every release sends these texts.
+// isFromWrongNode reports whether the sender of a response does not lead this cluster.
 func isFromWrongNode(r message) bool {
 	if r.kind != kindRetry {
 		return false

@@ -27,7 +27,6 @@ func (n *Node) observeLeader() (context.Context, term) {
 		n.term = now
 		n.window.Reset()
 		n.leaderCost.Store(0)
-		n.leaderTakesLongCalls.Store(false)
 		n.endLeadership()
 		n.leadership, n.endLeadership = context.WithCancel(context.Background())
 	}

@@ -32,7 +32,6 @@ const (
 	kindCost                     // the response is a leaderReport, from after the others in the call
 	kindTrip                     // kindRead in a call of its own; the response also has a commit's latency in nanoseconds
 	kindApplied                  // kindRead that waits for the leader's machine
-	kindExport                   // served only by version 9e644c3d; an exportRequest in JSON, whose response is a chunk
 )
 
 // needsOwnCall reports whether a request is slow or timed, and so must not share a call with others.
@@ -78,15 +77,14 @@ func (r message) failure() (reason string, cause error) {
 	return string(r.body), cause
 }
 
-// maxLongCall bounds the commands in a call, besides which it has kindCluster and kindCost. Versions up to b2690de0
-// cannot decode more than maxCallRequests.
+// maxLongCall bounds the commands in a call, besides which it has kindCluster and kindCost.
 const maxLongCall = 10_000
 
-// leaderReport is the response to kindCost. Older versions send fewer fields, and the others are then 0.
+// leaderReport is the response to kindCost.
 type leaderReport struct {
 	cost        int64 // of a command, in nanoseconds
 	applied     int64 // the offset that the machine has reached
-	maxCommands int64 // in a call
+	maxCommands int64 // in a call; followers of 0.11 send short calls unless they see it
 }
 
 func (r leaderReport) message() message {
@@ -97,15 +95,16 @@ func (r leaderReport) message() message {
 	return message{kind: kindOK, body: body}
 }
 
-func parseLeaderReport(m message) (r leaderReport) {
+// parseLeaderReport returns a zero report unless the message has all fields.
+func parseLeaderReport(m message) (r leaderReport, isComplete bool) {
 	for _, field := range []*int64{&r.cost, &r.applied, &r.maxCommands} {
 		value, size := binary.Varint(m.body)
 		if m.kind != kindOK || size <= 0 {
-			break
+			return leaderReport{}, false
 		}
 		*field, m.body = value, m.body[size:]
 	}
-	return r
+	return r, true
 }
 
 // encode writes each message as its kind, the length of its body as a varint, and that body.

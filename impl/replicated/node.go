@@ -10,7 +10,6 @@ import (
 	"sync/atomic"
 
 	"github.com/quorate/quorate/impl/core"
-	"github.com/quorate/quorate/impl/internal/iolock"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/replicated/internal/flow"
 	"github.com/quorate/quorate/impl/replicated/internal/session"
@@ -91,12 +90,11 @@ type Node struct {
 	endLeadership context.CancelFunc
 
 	// When a command may be sent (overload.go, loglag.go). These only delay commands, or refuse them before they have an effect.
-	window               *flow.Window // has a ticket for each command in flight
-	lag                  logLag
-	meter                flow.Meter   // the cost of a command for this node's machine
-	leaderCost           atomic.Int64 // that for the leader's, as it has reported it to this follower, or 0
-	leaderTakesLongCalls atomic.Bool  // as its last response has shown
-	measuresTrip         atomic.Bool  // measureTrip is running
+	window       *flow.Window // has a ticket for each command in flight
+	lag          logLag
+	meter        flow.Meter   // the cost of a command for this node's machine
+	leaderCost   atomic.Int64 // that for the leader's, as it has reported it to this follower, or 0
+	measuresTrip atomic.Bool  // measureTrip is running
 
 	// How far the machine must be before QueryStale answers.
 	local localReads
@@ -105,7 +103,6 @@ type Node struct {
 	deferredSnapshot  atomic.Pointer[func()] // resumes the queries that wait for a snapshot, or is nil
 	checkpoints       checkpoints
 	lacksResultsBelow atomic.Int64 // see resultsFromFile; 0 without it
-	pulling           iolock.Mutex // held while another node's state is staged
 
 	// What Open needs until it has succeeded.
 	source   source // of a restore

@@ -81,7 +81,7 @@ func (n *Node) measureTrip() {
 	}
 	n.window.AddTrip(time.Since(began))
 	if _, size := binary.Varint(body); size > 0 {
-		commit, _ := binary.Varint(body[size:]) // 0 from an older version
+		commit, _ := binary.Varint(body[size:])
 		n.window.SetCommit(time.Duration(commit))
 	}
 }

@@ -107,9 +107,6 @@ func (c *cluster) completed(n *node, id core.ClientID, result core.Result) error
 	if is, err := c.changed(n, id, result); is {
 		return err
 	}
-	if c.appCompleted(n, id, result) {
-		return nil
-	}
 	if c.transfers[id] {
 		delete(c.transfers, id)
 		return nil

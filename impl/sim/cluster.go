@@ -29,7 +29,6 @@ type cluster struct {
 	clients     []*client
 	attempts    map[core.ClientID]*attempt // attempts in progress; never iterated
 	lastAttempt core.ClientID
-	appCalls    map[core.ClientID]func(int64) error // see World.Append; never iterated
 	lastOp      int64
 	committed   int64 // appends acknowledged, for progress
 
@@ -77,7 +76,6 @@ func newCluster(cfg Config, sinks Sinks) (*cluster, error) {
 		snapRNG: rng{state: mix(cfg.Seed ^ 0x736e6170)}, pauseRNG: rng{state: mix(cfg.Seed ^ 0x7061)}, memberRNG: rng{state: mix(cfg.Seed ^ 0x6d62)}, changes: map[core.ClientID]*node{},
 		faultRNG: rng{state: mix(cfg.Seed ^ 0x6661756c74)}, transfers: map[core.ClientID]bool{},
 		conns: map[core.ConnID]*conn{}, attempts: map[core.ClientID]*attempt{}, stepNode: -1,
-		appCalls: map[core.ClientID]func(int64) error{},
 	}, err
 }
 
@@ -150,9 +148,6 @@ func (c *cluster) build() error {
 		c.met(ClockApart)
 	}
 	c.nextChange()
-	if c.cfg.Application != nil {
-		c.cfg.Application.Start(World{c})
-	}
 	return nil
 }
 
@@ -260,10 +255,6 @@ func (c *cluster) dispatch(it *item) error {
 		}
 	case resumes:
 		c.resume(c.nodes[it.node], it.inc)
-	case calls:
-		if it.node < 0 || c.nodes[it.node].up {
-			return it.call()
-		}
 	case partitionFlaps:
 		c.flaps(it.inc)
 	case partitionHeals:

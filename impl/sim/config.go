@@ -67,8 +67,6 @@ type Config struct {
 	// Pipeline makes most replicas pipeline their fetches, and enables leadership transfers. It is never
 	// randomized.
 	Pipeline bool
-	// Application, if not nil, runs on the nodes. It needs Snapshots.
-	Application Application
 
 	// Test hooks: tune overrides the random parameters, wrap replaces a core, and swap replaces the disk after a
 	// crash.
@@ -440,9 +438,6 @@ func (c Config) draw() (knobs, error) {
 		}
 		// With Pre-Vote, LateLeader occurs only if message delays approach the election timeout.
 		k.delayMax = max(k.delayMax, pick(r, 0, Time(k.core.ElectionTimeout)*millisecond*3/4))
-	}
-	if c.Application != nil && !c.Snapshots {
-		return knobs{}, errors.New("sim: an application needs snapshots")
 	}
 	if c.SlowLinks {
 		if !c.Snapshots {

@@ -155,7 +155,7 @@ func (c *cluster) agreed() bool {
 		}
 	}
 	leader := c.leader()
-	if leader == nil || c.cfg.Application != nil && !c.cfg.Application.Idle() {
+	if leader == nil {
 		return false
 	}
 	want := leader.core.State()

@@ -99,7 +99,7 @@ func (n *node) applyBatch(b log.Batch) error {
 			if first {
 				all.values = append(all.values, applied{r.Offset, m.now.last})
 			}
-			return n.applyToApplication(r)
+			return nil
 		})
 		if err != nil {
 			return err
@@ -140,7 +140,6 @@ func (n *node) snapshots(inc int32) error {
 	s, l := n.core.State(), n.driver.Log()
 	id := snapshot.ID{End: int64(min(s.HighWatermark, s.Flushed))}
 	state, known := n.c.machines.states[id.End]
-	known = known && (n.c.cfg.Application == nil || id.End == n.machine.applied) // an application can snapshot only its current state
 	if id.End > int64(max(s.LogStart, s.Snapshot.End)) && known && l.IsBoundary(id.End) && !n.machine.postponed {
 		id.Epoch, _ = l.EpochOf(id.End - 1)
 		size, err := n.write(id, state)
@@ -191,13 +190,6 @@ func (n *node) write(id snapshot.ID, state machineState) (size int64, err error)
 	for range n.c.knobs.snapshotPad {
 		records = append(records, padding[:])
 	}
-	if app := n.c.cfg.Application; app != nil {
-		more, err := app.Snapshot(n.index)
-		if err != nil {
-			return 0, errors.Join(err, w.Abort())
-		}
-		records = append(records, more...)
-	}
 	if err := w.Append(records); err != nil {
 		return 0, errors.Join(err, w.Abort())
 	}
@@ -238,9 +230,6 @@ func content(disk fs.FS, id snapshot.ID) (digest uint64, state machineState, err
 func (n *node) load(id snapshot.ID) error {
 	_, state, err := content(n.disk, id)
 	if err != nil {
-		return err
-	}
-	if err := n.loadApplication(id); err != nil {
 		return err
 	}
 	n.c.met(SnapshotLoaded)

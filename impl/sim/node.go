@@ -133,9 +133,6 @@ func (n *node) start() error {
 	if err := n.recovered(d); err != nil {
 		return err
 	}
-	if n.c.cfg.Application != nil {
-		n.c.cfg.Application.Reset(n.index)
-	}
 	n.driver, n.up, n.catchUp = d, true, catchup.NewTracker(n.cfg)
 	cfg := n.cfg
 	cfg.Attach = n.attachDue

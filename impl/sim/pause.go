@@ -63,10 +63,6 @@ func (c *cluster) receiver(it *item) *node {
 	switch it.kind {
 	case wake, requestFails, flushes, flushed, snapshots, verifies:
 		return c.nodes[it.node]
-	case calls:
-		if it.node >= 0 {
-			return c.nodes[it.node]
-		}
 	case requestArrives:
 		return it.flight.conn.to
 	case responseArrives, responseArriving:

@@ -42,7 +42,6 @@ const (
 	checksVoter      // [node, inc, client, voter]
 	votersChange     //
 	responseArriving // [flight]
-	calls            // [node, or -1; call]
 )
 
 type item struct {
@@ -58,7 +57,6 @@ type item struct {
 	transfer    int64
 	client      core.ClientID
 	voter       core.ReplicaKey
-	call        func() error
 }
 
 // flight is a message in transit.

@@ -17,8 +17,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/quorate/quorate/internal/doctor/diagnosis"
+	"github.com/quorate/quorate/internal/doctor/timeline"
 	"github.com/quorate/quorate/internal/shared/testlevel"
-	"github.com/quorate/quorate/traces/kafkalog"
 )
 
 // metadataFiles returns the paths of a member's metadata files that match a pattern, in order.
@@ -92,8 +92,8 @@ func TestLateSnapshot(t *testing.T) {
 
 	signalAll(t, syscall.SIGCONT, slow)
 	eventually(t, "the doctor names the late snapshot", func() bool {
-		timeline, err := kafkalog.ReadTimeline(slow.kafkaLog())
-		return err == nil && slices.ContainsFunc(timeline.Findings, func(f diagnosis.Finding) bool { return f.Cause == diagnosis.LateSnapshot })
+		account, err := timeline.ReadTimeline(slow.kafkaLog())
+		return err == nil && slices.ContainsFunc(account.Findings, func(f diagnosis.Finding) bool { return f.Cause == diagnosis.LateSnapshot })
 	})
 	require.True(t, second.setQuotas(waitTimeout, "third"))
 	time.Sleep(time.Second) // for all to fetch that record

@@ -36,12 +36,6 @@ func (d Deletion) Name() string {
 	return d.Action.String() + "." + d.Field
 }
 
-// Deletions removes, in turn, each guard that ever failed and each effect that ever occurred in the given models,
-// and explores them until one detects it. Pass small models, smallest first. done is called with each result.
-func Deletions(models []*kraft.Model, workers int, done func(Deletion)) ([]Deletion, error) {
-	return deletionsOf(func(Deletion) bool { return true }, nil, models, workers, done)
-}
-
 // deletionsOf is like Deletions, but tries only the selected ones, and reports the skipped ones as undetected without a search.
 func deletionsOf(selects func(Deletion) bool, skipped []string, models []*kraft.Model, workers int,
 	done func(Deletion)) ([]Deletion, error) {

@@ -22,7 +22,6 @@ import (
 	"github.com/quorate/quorate/spec/internal/unbounded"
 	"github.com/quorate/quorate/spec/kafkasql"
 	"github.com/quorate/quorate/spec/kraft/models"
-	"github.com/quorate/quorate/spec/repair" //lint:ignore SA1019 -module repair must keep working
 	"github.com/quorate/quorate/spec/timers"
 )
 
@@ -42,8 +41,8 @@ var Specifications = []*module.Module{
 	timers.Module(),
 }
 
-// Modules lists the modules of the commands: the specifications, the deprecated one of repair, and the checker's examples.
-var Modules = slices.Concat(Specifications, []*module.Module{repair.Module(), elect.Module(), twophase.Module(), lease.Module()})
+// Modules lists the modules of the commands: the specifications and the checker's examples.
+var Modules = slices.Concat(Specifications, []*module.Module{elect.Module(), twophase.Module(), lease.Module()})
 
 // election returns the KRaft module, whose counterexamples are replayed on the unmutated protocol.
 func election() *module.Module {

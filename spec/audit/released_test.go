@@ -14,14 +14,13 @@ import (
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/gate"
 	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/spec/clusterid"
 	"github.com/quorate/quorate/spec/composed"
 	"github.com/quorate/quorate/spec/kraft"
-	"github.com/quorate/quorate/spec/timers"
 )
 
 // The archive has checkpoints that release f2d244ae wrote after a few levels. They include overlapping reads, a snapshot
-// in progress, symmetry, and each specification that wraps a replica. A resumed search must count as a new one does,
-// or as that release did if the rules have been corrected.
+// in progress, symmetry, and each specification that wraps a replica. A resumed search must count as a new one does.
 func TestReleasedCheckpoints(t *testing.T) {
 	root := unpack(t, "testdata/checkpoints-f2d244ae.zip")
 	saved, err := os.ReadDir(root)
@@ -42,47 +41,10 @@ func TestReleasedCheckpoints(t *testing.T) {
 			dir := filepath.Join(root, entry.Name())
 			depth := run(checker.Options{Resume: dir, MaxDepth: 1}).Depth
 			run(checker.Options{Resume: dir, Checkpoint: dir, MaxDepth: depth + 1})
-			if pin, corrected := uncorrectedPins[model.Name]; corrected {
-				assert.Equal(t, pin, run(checker.Options{Resume: dir}).Distinct)
-				return
-			}
 			got, want := run(checker.Options{Resume: dir, MaxDepth: depth + 2}), run(checker.Options{MaxDepth: depth + 2})
 			assert.Equal(t, want.Distinct, got.Distinct)
 			assert.Equal(t, want.Generated, got.Generated)
 		})
-	}
-}
-
-// uncorrectedPins has the numbers of states in release b2690de0, of models whose rules have been corrected since.
-var uncorrectedPins = map[string]uint64{
-	"cluster-id-start": 3138, "cluster-id-booting-both": 44130, "pair-snapshot-cluster-id": 14936, "timers-failover": 14009,
-}
-
-func TestCheckpointKeepsItsRules(t *testing.T) {
-	root := unpack(t, "testdata/checkpoints-b2690de0.zip")
-	for _, name := range []string{"cluster-id-booting-both", "pair-snapshot-cluster-id"} {
-		model, err := gate.Find(Specifications, name)
-		require.NoError(t, err)
-		run := func(opt checker.Options) *checker.Result {
-			result, err := model.Run(module.Variant{}, opt, false)
-			require.NoError(t, err)
-			return result
-		}
-		dir := filepath.Join(root, name)
-		run(checker.Options{Resume: dir, Checkpoint: dir, MaxDepth: 12})
-		released := run(checker.Options{Resume: dir})
-		assert.Equal(t, uncorrectedPins[name], released.Distinct)
-		var summary strings.Builder
-		require.NoError(t, released.WriteSummary(&summary))
-		assert.Contains(t, summary.String(), "the rules that the checkpoint began with")
-		verdict, _ := model.Judge(module.Variant{}, released)
-		assert.Equal(t, gate.Holds, verdict)
-
-		dir = t.TempDir()
-		run(checker.Options{Checkpoint: dir, MaxDepth: 12})
-		current := run(checker.Options{Resume: dir})
-		assert.Equal(t, model.Distinct, current.Distinct)
-		assert.Empty(t, current.Correction)
 	}
 }
 
@@ -95,48 +57,62 @@ func unpack(t *testing.T, name string) (dir string) {
 	return dir
 }
 
-// The archive has checkpoints that 0.9 wrote after eight levels. The first four models then merged their flushes in spite of
-// a crash. The fifth had other timers, and its specification has a new property and more history. The last forgot refusals.
-func TestCheckpointKeepsItsFlushes(t *testing.T) {
-	root := unpack(t, "testdata/checkpoints-c06fe51c.zip")
-	for _, c := range []struct {
-		model, set string
-		// released is the count of 0.9 at the given depth, or at the end.
-		depth      int
-		released   uint64
-		correction string
-	}{
-		{"five-concerns-crash-record", "", 22, 34_756, kraft.UnmergedFlushes},
-		{"five-concerns", "crashes=1", 22, 42_864, kraft.UnmergedFlushes},
-		{"users-repeat", "", 0, 13_832, kraft.UnmergedFlushes},
-		{"timers-prevote", "", 0, 52_212, kraft.UnmergedFlushes + "; " + timers.Correction},
-		{"timers-failover", "", 0, 14_009, timers.Correction},
-		{"creation-reformatted", "", 0, 9_147, "a founder's refusal is now final"},
+// The archives have checkpoints of 0.7 and 0.9, of models that have been corrected since. Each is searched from its start, with
+// the reason, and its new checkpoint then resumes like any other.
+func TestCheckpointOfCorrectedModelStartsAgain(t *testing.T) {
+	const flushes, timers = "a flush is now a step of its own", "check-quorum now counts only valid fetches"
+	for _, c := range []struct{ release, model, set, reason string }{
+		{"b2690de0", "cluster-id-booting-both", "", clusterid.Correction},
+		{"b2690de0", "pair-snapshot-cluster-id", "", clusterid.Correction},
+		{"c06fe51c", "five-concerns-crash-record", "", flushes},
+		{"c06fe51c", "five-concerns", "crashes=1", flushes},
+		{"c06fe51c", "users-repeat", "", flushes},
+		{"c06fe51c", "timers-prevote", "", timers},
+		{"c06fe51c", "timers-failover", "", timers},
+		{"c06fe51c", "creation-reformatted", "", "a founder's refusal is now final"},
 	} {
 		t.Run(c.model, func(t *testing.T) {
-			model, err := gate.Find(Specifications, c.model)
-			require.NoError(t, err)
-			if c.set != "" {
-				model, err = model.With(module.Settings(c.set))
-				require.NoError(t, err)
-			}
-			run := func(opt checker.Options) *checker.Result {
-				opt.Workers, opt.SkipValidation = 1, true
+			model := modelWith(t, c.model, c.set)
+			run := func(opt checker.Options) (result *checker.Result, notes string) {
+				var text strings.Builder
+				opt.Workers, opt.SkipValidation, opt.Notes = 1, true, &text
 				result, err := model.Run(module.Variant{}, opt, false)
 				require.NoError(t, err)
-				return result
+				return result, text.String()
 			}
-			dir := filepath.Join(root, c.model)
-			run(checker.Options{Resume: dir, Checkpoint: dir, MaxDepth: 10})
-			released := run(checker.Options{Resume: dir, MaxDepth: c.depth})
-			assert.Equal(t, c.released, released.Distinct)
-			assert.Equal(t, c.correction, released.Correction)
+			dir := filepath.Join(unpack(t, "testdata/checkpoints-"+c.release+".zip"), c.model)
+			restarted, notes := run(checker.Options{Resume: dir, Checkpoint: dir, MaxDepth: 3})
+			assert.Contains(t, notes, "searching from the start")
+			assert.Contains(t, notes, c.reason)
+			assert.Equal(t, 3, restarted.Depth, "the stored search was deeper")
 
-			dir = t.TempDir()
-			run(checker.Options{Checkpoint: dir, MaxDepth: 10})
-			assert.Empty(t, run(checker.Options{Resume: dir, MaxDepth: 11}).Correction)
+			resumed, notes := run(checker.Options{Resume: dir, MaxDepth: 12})
+			fresh, _ := run(checker.Options{MaxDepth: 12})
+			assert.NotContains(t, notes, "searching from the start")
+			assert.Equal(t, fresh.Distinct, resumed.Distinct)
+			assert.Equal(t, fresh.Generated, resumed.Generated)
 		})
 	}
+}
+
+// A correction is no reason to replace the checkpoint of another search.
+func TestCheckpointOfOtherConstantsIsKept(t *testing.T) {
+	root := unpack(t, "testdata/checkpoints-c06fe51c.zip")
+	for name, set := range map[string]string{"five-concerns": "crashes=2", "timers-prevote": "records=0"} {
+		dir := filepath.Join(root, name)
+		_, err := modelWith(t, name, set).Run(module.Variant{}, checker.Options{Resume: dir, Checkpoint: dir, MaxDepth: 3}, false)
+		assert.ErrorContains(t, err, "belongs to a different search", name)
+	}
+}
+
+func modelWith(t *testing.T, name, set string) *gate.Case {
+	model, err := gate.Find(Specifications, name)
+	require.NoError(t, err)
+	if set != "" {
+		model, err = model.With(module.Settings(set))
+		require.NoError(t, err)
+	}
+	return model
 }
 
 // A crash that is followed by a restart can lose records, also if it was added to a model without one.

@@ -5,9 +5,6 @@ import "github.com/quorate/quorate/checker/module"
 // Module lists the models and mutations of bootstrap.
 func Module() *module.Module { return module.Of(&listing) }
 
-// Deprecated: use Module.
-func Concern() *module.Module { return Module() }
-
 var listing = module.Listing[Model, Rules]{
 	Name: "bootstrap", Doc: "how the initial metadata gets into the log (KIP-1170)",
 	Actions: actionNames, Mutants: []string{InstallZero.String()}, Properties: Properties,

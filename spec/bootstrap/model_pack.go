@@ -1,6 +1,6 @@
 package bootstrap
 
-// This file has the values that are stored as numbers. Checkpoints and released programs depend on these encodings.
+// This file has the values that are stored as numbers. Checkpoints depend on these encodings.
 
 // NewRecord returns a record. Its kind and its epoch take four bits each.
 func NewRecord(k Kind, epoch uint8, c Content) Record {

@@ -1,6 +1,6 @@
 package clusterid
 
-// This file has the rules of the releases up to b2690de0. Their recordings and checkpoints are still checked by them.
+// This file has the rules of the releases up to b2690de0. Their recordings are still checked by them.
 
 // Correction describes how the rules have changed since those releases.
 const Correction = "a node without a cluster id no longer replicates, and a controller never drops its log"

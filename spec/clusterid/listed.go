@@ -5,9 +5,6 @@ import "github.com/quorate/quorate/checker/module"
 // Module lists the models and mutations of cluster-id discovery.
 func Module() *module.Module { return module.Of(&listing) }
 
-// Deprecated: use Module.
-func Concern() *module.Module { return Module() }
-
 var listing = module.Listing[Model, Rules]{
 	Name: "clusterid", Doc: "how an unformatted node learns its cluster id (KIP-1262)",
 	Actions: actionNames, Mutants: []string{SecondProcess.String()}, Properties: Properties,
@@ -17,8 +14,7 @@ var listing = module.Listing[Model, Rules]{
 	About: func(m *Model) module.Model {
 		return module.Model{Name: m.Name, Why: m.Why, Constants: m.constants(), Deep: m.Deep, Unsafe: m.Unsafe, Topic: "cluster-id"}
 	},
-	Uncorrect: (*Rules).Uncorrect,
-	Assumed:   []string{"lost-disks"},
+	Assumed: []string{"lost-disks"},
 	Constants: []module.Constant[Model]{
 		module.Number("epochs", 1, 4, func(m *Model) *int { return &m.Epochs }),
 		module.Number("crashes", 0, 9, func(m *Model) *uint8 { return &m.Crashes }),

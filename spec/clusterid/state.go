@@ -16,7 +16,7 @@ const (
 	dataDir     = 1
 )
 
-// Flag is a field that is either Yes or No. It is a number, because released programs use it as one.
+// Flag is a field that is either Yes or No. It is a number, because states are packed and stored as numbers.
 type Flag = uint8
 
 // Values of Flag.

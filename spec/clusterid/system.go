@@ -88,9 +88,7 @@ func newMachine(m *Model, r *Rules, d module.Drop) *machine {
 		FormatStep: formatStep,
 		Hides:      hides,
 	}
-	if !r.uncorrected {
-		x.info.Correction = Correction
-	}
+	x.info.Correction = Correction
 	for i := range m.Nodes {
 		x.info.Processes = append(x.info.Processes, nodeName(i))
 	}

@@ -24,9 +24,6 @@ var Five = []string{Election, Commit, Bootstrap, Snapshot, ClusterID}
 // Module lists the models and mutations of the composition.
 func Module() *module.Module { return module.Of(&listing) }
 
-// Deprecated: use Module.
-func Concern() *module.Module { return Module() }
-
 // unused lists the actions that no composed model takes. The KRaft models cover them.
 var unused = []string{
 	"CheckQuorumResign", "LeaveResigned", "StartRead", "ServeRead", "LoseDisk",
@@ -76,7 +73,7 @@ var listing = module.Listing[Model, Rules]{
 		module.Switch("merge-flush", func(m *Model) *bool { return &m.MergeFlush }),
 		ofReplicas("stand"), ofReplicas("immediate"), ofReplicas("silent"),
 	},
-	Check: (*Model).check, Uncorrect: (*Rules).uncorrect, Superseded: superseded, Release: asReleased,
+	Check: (*Model).check, Release: asReleased,
 	Swarm: &swarm,
 	New: func(m *Model, r *Rules, d module.Drop) module.Subject {
 		r.drop = d

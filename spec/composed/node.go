@@ -33,7 +33,7 @@ func (s *System) restartNode(p *Process) {
 	p.Scan, p.Peer = Scan{}, 0
 	p.Earlier = NotEarlier // it now runs today's software
 	n := p.node()
-	if n.Log[0] == 0 && p.Stored.Epoch > 0 && !s.rules.uncorrected {
+	if n.Log[0] == 0 && p.Stored.Epoch > 0 {
 		n.Log[0] = clusterid.NewRecord(clusterid.LeaderChange, 1, 0, clusterid.NoID) // quorum-state counts as a log
 	}
 	hadLog := n.Log[0] != 0
@@ -48,10 +48,6 @@ func (s *System) restartNode(p *Process) {
 // discard makes a node drop its log, its snapshots and its vote, whose cluster it cannot know.
 func (s *System) discard(p *Process) {
 	empty := kraft.NewReplica(p.ID, p.Version)
-	if s.rules.uncorrected {
-		empty = p.Replica
-		empty.LogStart, empty.HighWatermark, empty.Voters, empty.Snapshots = 0, kraft.Unknown, 0, kraft.Snapshots{}
-	}
 	empty.Log, empty.Disk = p.Log.Slice(0, 0), p.Log.Slice(0, 0)
 	empty.NewDirectory = p.NewDirectory || s.rules.DiscardsDirectory
 	if s.rules.DiscardsSnapshots {

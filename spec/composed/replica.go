@@ -63,7 +63,7 @@ func (s *System) installSnapshot(p *Process) bool {
 		return true
 	}
 	c := p.controller()
-	if c.Phase != bootstrap.Standby && !s.rules.uncorrected {
+	if c.Phase != bootstrap.Standby {
 		c.Leading = bootstrap.Yes // the controller's own belief, which is stale
 	}
 	s.boot.LoadSnapshot(&c)

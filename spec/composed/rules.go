@@ -45,8 +45,7 @@ type Rules struct {
 	// DiscardsDirectory makes it draw a new directory id when it drops its log.
 	DiscardsDirectory bool
 
-	drop        module.Drop
-	uncorrected bool
+	drop module.Drop
 }
 
 // CleanRules returns the rules of Kafka, KIP-1170 and KIP-1262.
@@ -64,17 +63,9 @@ func CleanRules() *Rules {
 	}
 }
 
-// uncorrect restores the specification of the releases up to b2690de0, for their checkpoints.
-func (r *Rules) uncorrect() {
-	r.ClusterID.Uncorrect()
-	r.Refuses = func(own clusterid.ID, m *Msg) bool { return m.ID != clusterid.NoID && m.ID != own }
-	r.uncorrected = true
-}
-
-// correction describes what uncorrect would undo in a model, if anything.
-func (r *Rules) correction(m *Model) string {
+// correction returns the [contract.Info.Correction] of a model.
+func (m *Model) correction() string {
 	switch {
-	case r.uncorrected:
 	case m.ClusterID:
 		return clusterid.Correction
 	case m.Bootstraps && m.Snapshots > 0:

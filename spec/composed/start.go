@@ -54,7 +54,7 @@ func (m *Model) earlierChoices() []Earlier {
 
 // removeUnstarted takes the unformatted observers out of a formed quorum: they have yet to fetch.
 func (s *System) removeUnstarted(all []Process) {
-	if !s.model.Formed || !s.model.ClusterID || s.rules.uncorrected {
+	if !s.model.Formed || !s.model.ClusterID {
 		return
 	}
 	for i := s.model.Controllers; i < len(all); i++ {

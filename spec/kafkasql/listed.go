@@ -5,9 +5,6 @@ import "github.com/quorate/quorate/checker/module"
 // Module lists the models and mutations of checkpoints for a SQL store.
 func Module() *module.Module { return module.Of(&listing) }
 
-// Deprecated: use Module.
-func Concern() *module.Module { return Module() }
-
 // Change is a mutation: it overrides the rules of a model.
 type Change func(*Rules)
 

@@ -39,7 +39,7 @@ type Args struct {
 	// KnowsEnd is set if a damaged replica knows where its log ended.
 	KnowsEnd bool
 
-	// Count serves released programs and recordings (former_actions.go). No action reads it.
+	// Count is the single number by which recordings and scripts give a step's parameter (former_actions.go). No action reads it.
 	Count int64
 }
 
@@ -238,11 +238,6 @@ var GuardNames = [NumGuards]string{
 	"PositionInSnapshot", "PartInRange", "PartFits", "SnapshotReceived", "SnapshotWanted", "NotBelowLog", "NamesSnapshot",
 	"NoUncommittedChange", "NotInVoterSet", "InVoterSet", "NotLastVoter", "IsStatic", "IsDynamic",
 	"IsWriting", "NotWriting",
-}
-
-// AboutSnapshots reports whether g concerns snapshots although it belongs to another action.
-func (g Guard) AboutSnapshots() bool {
-	return g == NotBelowLog || g == NamesSnapshot || g == SnapshotWanted
 }
 
 func (g Guard) String() string { return GuardNames[g] }

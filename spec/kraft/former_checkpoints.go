@@ -2,6 +2,7 @@ package kraft
 
 import (
 	"encoding/binary"
+	"strings"
 
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/spec/internal/former"
@@ -42,6 +43,19 @@ func saveFormer(value any, stored func(string) []byte) {
 	binary.NativeEndian.PutUint64(stored("End")[8*r.ID.Index():], uint64(own))
 }
 
-// UnmergedFlushes describes how the models with a crash and a restart, of all specifications that run these replicas, have
-// changed since 0.9.
-const UnmergedFlushes = "a flush is now a step of its own, so that a crash can lose records"
+// mergedFlushes is how the constants of a model show [Model.MergeFlush].
+const mergedFlushes = ", writes flushed at once"
+
+// MergedFlushes returns the [contract.Info.Superseded] of a specification around these replicas, whose constants have the
+// given text. Up to 0.9, such specifications merged their flushes in spite of a crash.
+func (m *Model) MergedFlushes(constants string) func(stored []contract.Constant) string {
+	return func(stored []contract.Constant) string {
+		if m.Crashes == 0 || m.MergeFlush || len(stored) != 1 {
+			return ""
+		}
+		if before, after, ok := strings.Cut(stored[0].Value, mergedFlushes); !ok || before+after != constants {
+			return ""
+		}
+		return "a flush is now a step of its own, so that a crash can lose records"
+	}
+}

@@ -44,9 +44,6 @@ var budgets = [numBudgets]struct {
 // numCounters is the number of a state's counters that these budgets may use. Packages live and users need the last.
 const numCounters = contract.MaxBudgets - 1
 
-// HasBudgets reports whether the model uses any budget counter.
-func (m *Model) HasBudgets() bool { return m.usedBudgets() > 0 }
-
 func (m *Model) usedBudgets() (n int) {
 	for _, b := range budgets[1:] {
 		if b.limit(m) > 0 {

@@ -2,7 +2,7 @@ package kraft
 
 import "github.com/quorate/quorate/checker/contract"
 
-// The names in this file cover only the first 64 properties. They remain for released programs.
+// The names in this file cover only the first 64 properties. They serve the callers that keep properties in one word.
 
 // Properties lists the first 64 of [AllProperties].
 var Properties = AllProperties[:64:64]
@@ -21,11 +21,6 @@ func CheckStep(a ActionID, old, now *Replica) contract.Props {
 // CheckSent returns those of the first 64 properties that the messages of a step violate.
 func CheckSent(old, now *Replica, sent []Msg) contract.Props {
 	return VoteOnce.If(grantsWrongly(old, now, sent))
-}
-
-// ReachStep is [Move.Reached] for the first 64 properties.
-func ReachStep(a ActionID, old, now *Replica) contract.Props {
-	return (&Move{Action: a, Old: old, Now: now}).Reached().First
 }
 
 // Observe is [Ghost.Violated] for the first 64 properties, followed by [Ghost.Note], for a step of replica who.

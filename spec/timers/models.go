@@ -41,23 +41,10 @@ type Model struct {
 	Transfer bool
 	// Sets is as in [kraft.Model]. There is no limit in flight to lift: a node has only one request, and all of those fit.
 	Sets bool
-
-	// isSuperseded restores the releases up to 0.9, which merged the flushes of all models.
-	isSuperseded bool
 }
 
 // mergesFlushes reports whether each write is flushed in its own step. Only a restart could show the difference.
-func (m *Model) mergesFlushes() bool { return m.Crashes == 0 || m.StaysDown || m.isSuperseded }
-
-// superseded returns a model as those releases defined it, for their checkpoints, or nil if it has not changed.
-func superseded(m *Model) (*Model, string) {
-	if m.mergesFlushes() {
-		return nil, ""
-	}
-	former := *m
-	former.isSuperseded = true
-	return &former, kraft.UnmergedFlushes
-}
+func (m *Model) mergesFlushes() bool { return m.Crashes == 0 || m.StaysDown }
 
 func (m *Model) constants() string {
 	text := fmt.Sprintf("%d voters, pre-vote %t, formed %t, epochs %d, fetch timeout %d, election timeout from %d, lease %d, deadline %d, delays %d of at most %d, missed ticks %d, records %d, crashes %d, stays down %t, cut links %d",
@@ -177,6 +164,6 @@ var listing = module.Listing[Model, Rules]{
 		}
 		return nil
 	},
-	Rename: func(m *Model, name string) { m.Name = name }, Superseded: superseded, Uncorrect: (*Rules).uncorrect,
-	New: func(m *Model, r *Rules, _ module.Drop) module.Subject { return module.Interned(newSystem(m, r)) },
+	Rename: func(m *Model, name string) { m.Name = name },
+	New:    func(m *Model, r *Rules, _ module.Drop) module.Subject { return module.Interned(newSystem(m, r)) },
 }

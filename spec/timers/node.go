@@ -39,9 +39,6 @@ type Rules struct {
 	LeaseLeft func(lease, age uint8) uint8
 	// HoldsLease reports whether a leader may serve a read without contacting other nodes.
 	HoldsLease func(c *kraft.Ctx, n *Node) bool
-
-	// isUncorrected restores the timers of former.go.
-	isUncorrected bool
 }
 
 // CleanRules returns the correct rules.
@@ -69,9 +66,6 @@ func (s *system) take(n *Node, a kraft.ActionID, m *kraft.Msg, args kraft.Args) 
 		return nil, false
 	}
 	effect := s.ctx.Timer
-	if s.rules.isUncorrected {
-		effect = formerEffect(a, &old, n, out.Messages(), effect)
-	}
 	if s.model.mergesFlushes() {
 		s.ctx.Take(kraft.ActionFlush, &n.Replica, nil, kraft.Args{UpTo: n.Log.End()}, &none)
 	}

@@ -51,7 +51,6 @@ deep-models:: build; $(WHOLE) bin/quorate check -model five-concerns-three-crash
 deep-models:: build; bin/quorate live -model live-kafkasql-a-lock -set unread=$(call size,6,3)
 deep-models:: build; $(WHOLE) bin/quorate bugs
 deep-models:: ; go test -count=1 -timeout 1h ./spec/audit -run TestNoReasonIsRefuted -refute-states $(call size,1000000,400) -refute-walks $(call size,80,1)
-deep-models:: build; bin/quorate prove $(call size,-deep,election-safety)
 deep-models:: build; bin/quorate prove -smt -solver cvc5 $(call size,,-step OneVote)
 deep-models:: build; bin/quorate prove -refine -deep $(call size,,-model one-of-two)
 
@@ -71,13 +70,6 @@ deep-nodes:: ; CGO_ENABLED=1 TESTLEVEL=merge $(MAKE) race TESTFLAGS='-short=fals
 deep-nodes:: ; $(MAKE) soak $(call size,,SOAK=4)
 deep-nodes:: ; $(MAKE) $(DRY) chaos CHAOS=$(DEEPCHAOS)
 deep-nodes:: ; $(MAKE) $(DRY) upgrade
-deep-nodes:: ; $(MAKE) $(DRY) upgrade RELEASED=c06fe51c UPGRADE=out/upgrade-0.9
-deep-nodes:: ; $(MAKE) $(DRY) upgrade RELEASED=5f580b04 UPGRADE=out/upgrade-0.8
-deep-nodes:: ; $(MAKE) $(DRY) upgrade RELEASED=b2690de0 UPGRADE=out/upgrade-0.7
-deep-nodes:: ; $(MAKE) $(DRY) upgrade RELEASED=f2d244ae UPGRADE=out/upgrade-0.6
-deep-nodes:: ; $(MAKE) $(DRY) upgrade RELEASED=521bfe27 UPGRADE=out/upgrade-0.5
-deep-nodes:: ; $(MAKE) $(DRY) upgrade RELEASED=9e644c3d UPGRADE=out/upgrade-0.4
-deep-nodes:: ; $(MAKE) $(DRY) upgrade RELEASED=2bf5c36 UPGRADE=out/upgrade-0.1
 deep-nodes:: ; cd bench/sqlite && go run . -for $(SQLITETIME)
 
 deep-pods deep-kafka: export TESTLEVEL = release

@@ -15,6 +15,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 	"github.com/stretchr/testify/require"
 
+	"github.com/quorate/quorate/internal/doctor/timeline"
 	"github.com/quorate/quorate/traces"
 	"github.com/quorate/quorate/traces/kafkalog"
 )
@@ -115,7 +116,7 @@ func TestDirectory(t *testing.T) {
 	// A file in an unsupported format may be a log, so it is reported, and the others are still read.
 	zip := filepath.Join(logs, "a.zip")
 	require.NoError(t, os.WriteFile(zip, []byte("PK\x03\x04"), 0o600))
-	account, err := kafkalog.ReadTimeline(logs)
+	account, err := timeline.ReadTimeline(logs)
 	require.ErrorContains(t, err, zip+": cannot fully unpack the zip archive")
 	require.Len(t, account.Logs, 3)
 	account.Logs = nil
@@ -183,7 +184,7 @@ func TestFileWithoutALine(t *testing.T) {
 	require.NoError(t, err)
 	empty := filepath.Join(t.TempDir(), "server.log")
 	require.NoError(t, os.WriteFile(empty, nil, 0o600))
-	a, err := kafkalog.ReadTimeline(append(logs, empty)...)
+	a, err := timeline.ReadTimeline(append(logs, empty)...)
 	require.NoError(t, err)
 	require.Equal(t, []string{empty}, a.Unread)
 	require.Contains(t, a.Text(), empty+" is ignored")
@@ -227,10 +228,10 @@ func TestRotatedAndSplit(t *testing.T) {
 func TestOverlap(t *testing.T) {
 	lines, dir := linesOf(t, "night-2"), t.TempDir()
 	whole := save(t, filepath.Join(dir, "server.log"), lines)
-	want, err := kafkalog.ReadTimeline(whole)
+	want, err := timeline.ReadTimeline(whole)
 	require.NoError(t, err)
 	for from := range lines {
-		got, err := kafkalog.ReadTimeline(whole, save(t, filepath.Join(dir, "copy.log"), lines[from:]))
+		got, err := timeline.ReadTimeline(whole, save(t, filepath.Join(dir, "copy.log"), lines[from:]))
 		require.NoError(t, err)
 		require.Equal(t, want.Signs, got.Signs, "from line %d", from+1)
 	}
@@ -243,10 +244,10 @@ func TestEntriesOnOneLine(t *testing.T) {
 	for _, line := range lines {
 		events, pairs = append(events, map[string]any{"message": line}), append(pairs, []string{"1700000000000000000", line})
 	}
-	want, err := kafkalog.ReadTimeline(write(t, "server.log", lines))
+	want, err := timeline.ReadTimeline(write(t, "server.log", lines))
 	require.NoError(t, err)
 	same := func(lines []string) {
-		got, err := kafkalog.ReadTimeline(write(t, "answer.json", lines))
+		got, err := timeline.ReadTimeline(write(t, "answer.json", lines))
 		require.NoError(t, err)
 		require.Len(t, got.Signs, len(want.Signs))
 		require.Equal(t, want.Elections, got.Elections)
@@ -258,7 +259,7 @@ func TestEntriesOnOneLine(t *testing.T) {
 	} {
 		text, err := json.Marshal(answer)
 		require.NoError(t, err)
-		_, err = kafkalog.ReadTimeline(write(t, "answer.json", []string{string(text)}))
+		_, err = timeline.ReadTimeline(write(t, "answer.json", []string{string(text)}))
 		require.ErrorContains(t, err, "answer.json:1: this line of JSON has several entries: split them with `jq .`", name)
 		text, err = json.MarshalIndent(answer, "", "  ")
 		require.NoError(t, err)

@@ -86,10 +86,10 @@ type node struct {
 	// traced is set once there was a line at TRACE. moved is the first transition other than a start. failed is the
 	// first error before any line at TRACE.
 	traced bool
-	moved  *Error
+	moved  *logline.Error
 	failed error
 	// used is the first start, if it found an epoch on the disk. No line shows the records that it found with it.
-	used *Error
+	used *logline.Error
 	// last is the previous line. fresh is set at the start of a file. again is set while the file's lines repeat
 	// those of another file.
 	last         stampedText
@@ -106,7 +106,7 @@ type node struct {
 	// voters is the initial voter set, if the node knows it. records has the voter records that it has read,
 	// everVoters the nodes in any of these sets, and addresses their ids by address.
 	voters     []event.Node
-	votersAt   Error
+	votersAt   logline.Error
 	records    []voterRecord
 	everVoters map[int32]bool
 	addresses  map[string]int32
@@ -229,7 +229,7 @@ func (n *node) next(l *logline.Entry) (known bool, err error) {
 	}
 	err = h.take(n, l, l.Text[len(h.prefix):])
 	n.active = l.When
-	if e := (*Error)(nil); errors.As(err, &e) && e.Line == l.Line && strings.Count(l.Text, "(") > strings.Count(l.Text, ")") {
+	if e := (*logline.Error)(nil); errors.As(err, &e) && e.Line == l.Line && strings.Count(l.Text, "(") > strings.Count(l.Text, ")") {
 		e.Err = fmt.Errorf("%w: the line is truncated, for example by syslog's length limit or by a kill", e.Err)
 	}
 	if err != nil && (n.unusable() != nil || n.observed(n.id)) {

@@ -35,7 +35,7 @@ type Log struct {
 	// Unknown counts the unrecognized lines of the protocol's classes, by their first words.
 	Unknown map[string]Unknown
 	// Account is the timeline, which needs only the lines that Kafka writes by default.
-	Account *Timeline
+	Account *timeline.Timeline
 	// Missing are the voters without a usable log, and LeftOut explains why given logs, or
 	// their last lines, were not used.
 	Missing []int32

@@ -16,6 +16,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 	"github.com/stretchr/testify/require"
 
+	"github.com/quorate/quorate/internal/doctor/logline"
 	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/traces"
 	"github.com/quorate/quorate/traces/kafkalog"
@@ -286,7 +287,7 @@ func TestWithoutTrace(t *testing.T) {
 			path := write(t, "server.log", lines)
 			_, err := kafkalog.Read(path)
 			require.ErrorContains(t, err, "node 0: the log has no messages, as at level INFO or DEBUG", "%s %s", name, what)
-			var at *kafkalog.Error
+			var at *logline.Error
 			require.ErrorAs(t, err, &at)
 			require.Contains(t, lines[at.Line-1], "Completed transition to")
 		}

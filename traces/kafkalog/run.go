@@ -100,7 +100,7 @@ func (n *node) unanswered() (err error) {
 		}
 		if last := n.events[len(n.events)-1]; r.events[0] != last && last.Inc == r.inc {
 			file, at := n.place(r.events[0].at.first)
-			err = errors.Join(err, &Error{File: file, Line: at, Err: errors.New("the request is never answered: are lines missing?")})
+			err = errors.Join(err, &logline.Error{File: file, Line: at, Err: errors.New("the request is never answered: are lines missing?")})
 		}
 	}
 	return err
@@ -119,7 +119,7 @@ func (log *Log) checkLeaders(nodes map[int32]*node, q *quorum) error {
 		}
 		if q.changes {
 			file, at := n.place(n.events[i].at.first)
-			return &Error{File: file, Line: at, Err: fmt.Errorf("node %d leads, but has no usable log: if the voters change, the logs of all leaders are needed", n.events[i].State.Leader)}
+			return &logline.Error{File: file, Line: at, Err: fmt.Errorf("node %d leads, but has no usable log: if the voters change, the logs of all leaders are needed", n.events[i].State.Leader)}
 		}
 		q.dynamic, q.upgraded = false, false
 	}

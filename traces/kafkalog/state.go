@@ -17,7 +17,7 @@ func (n *node) startUnlogged(l *logline.Entry) error {
 	if !found {
 		return l.Fail("the initial transition lists no voters")
 	}
-	n.startOmitted, n.voters, n.votersAt = true, nil, Error{File: l.File, Line: l.Line}
+	n.startOmitted, n.voters, n.votersAt = true, nil, logline.Error{File: l.File, Line: l.Line}
 	for _, id := range logline.IDs(list) {
 		n.voters, n.everVoters[id] = append(n.voters, event.Node{ID: id}), true
 	}
@@ -44,7 +44,7 @@ func (n *node) transition(l *logline.Entry, rest string) error {
 		started = true
 	}
 	if (from != "" || errors.Is(err, errFrom) || !started) && s.Role != "" && n.moved == nil {
-		n.moved = &Error{File: l.File, Line: l.Line}
+		n.moved = &logline.Error{File: l.File, Line: l.Line}
 	}
 	if err != nil {
 		return l.Fail("%w", err)
@@ -66,7 +66,7 @@ func (n *node) transition(l *logline.Entry, rest string) error {
 		}
 		if isFirst := len(n.stops) == 0; isFirst && s.Epoch > 0 {
 			why := fmt.Errorf("node %d starts in epoch %d, on a disk that it has used before, so %w", n.id, s.Epoch, ErrUsedDisk)
-			n.used = &Error{File: l.File, Line: l.Line, Err: why}
+			n.used = &logline.Error{File: l.File, Line: l.Line, Err: why}
 		}
 	case s.Role == "Resigned" && n.resignation != nil:
 		e = n.resignation

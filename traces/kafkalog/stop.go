@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/quorate/quorate/internal/doctor/logline"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces/event"
 	"github.com/quorate/quorate/traces/internal/step"
@@ -171,7 +172,7 @@ func trimEnds(nodes map[int32]*node, unlogged []*recorded) (leftOut []error) {
 		n := nodes[id]
 		if i := slices.IndexFunc(n.events, func(e *recorded) bool { return e.dropped }); i >= 0 {
 			file, line := n.place(n.events[i].at.first)
-			leftOut = append(leftOut, &Error{File: file, Line: line, Err: fmt.Errorf("the last %d events of node %d are not validated: %w", len(n.events)-i, id, why)})
+			leftOut = append(leftOut, &logline.Error{File: file, Line: line, Err: fmt.Errorf("the last %d events of node %d are not validated: %w", len(n.events)-i, id, why)})
 			n.events = n.events[:i]
 		}
 	}

@@ -79,7 +79,7 @@ func (n *node) initialVoters(l *logline.Entry, keys []event.Node) error {
 	if n.voters != nil && !slices.Equal(logline.IdsOf(n.voters), logline.IdsOf(keys)) {
 		return l.Fail("node %d starts with voters %v, but started with %v earlier", n.id, logline.IdsOf(keys), logline.IdsOf(n.voters))
 	}
-	n.voters, n.votersAt = keys, Error{File: l.File, Line: l.Line}
+	n.voters, n.votersAt = keys, logline.Error{File: l.File, Line: l.Line}
 	return nil
 }
 

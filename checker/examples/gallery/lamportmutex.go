@@ -38,7 +38,6 @@ func LamportMutex(c *model.Config) *model.Model[Mutex] {
 		s.Network.Broadcast(a, all, Note{Time: p.Clock})
 		return true
 	})
-	//lint:ignore SA1019 Few states share their processes, so caching them makes this model three times slower.
 	model.Receive(m, "Receive", func(s *Mutex) *model.Network[Note] { return &s.Network }, func(s *Mutex, e model.Envelope[Note]) bool {
 		if p := &s.Processes[e.To]; e.Body.Ack {
 			p.Acks[e.From] = true

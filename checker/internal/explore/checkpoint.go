@@ -174,7 +174,7 @@ func (s *search) openCheckpoints() (err error) {
 	if err := s.peers.agree(s.claimCheckpoints()); err != nil {
 		return err
 	}
-	if s.peers != nil {
+	if s.peers != nil && s.opt.replaces == 0 {
 		if err := s.peers.recoverCheckpoint(&s.opt); err != nil {
 			return fmt.Errorf("resume: %w", err)
 		}

@@ -30,30 +30,67 @@ func resumesPlain(opt *Options) bool {
 	return resumes(opt, func(id identity) bool { return id.Encoding == "" })
 }
 
-// ResumesUncorrected reports whether a run resumes a checkpoint that precedes a correction of the rules. All ranks must call
-// it together.
-func ResumesUncorrected(opt *Options) bool {
-	return resumes(opt, func(id identity) bool { return !id.Corrected })
-}
-
-// ResumesConstants reports whether a run resumes a checkpoint of a model with these constants. All ranks must call it
-// together.
-func ResumesConstants(opt *Options, constants []contract.Constant) bool {
-	return resumes(opt, func(id identity) bool { return slices.Equal(id.Constants, constants) })
-}
-
 // resumes reports whether a run resumes a checkpoint of some kind. All ranks must call it together.
 func resumes(opt *Options, kind func(identity) bool) bool {
+	return slices.ContainsFunc(storedSearches(opt), func(s storedSearch) bool { return kind(s.Model) })
+}
+
+// storedSearch identifies one rank's part of a checkpoint.
+type storedSearch struct {
+	Model  identity
+	Number int
+}
+
+// storedSearches returns the readable parts of the checkpoint that a run resumes. All ranks must call it together.
+func storedSearches(opt *Options) []storedSearch {
 	var p *peers
 	dir := opt.Resume
-	if opt.Cluster != nil {
+	if opt.Cluster != nil && opt.replaces == 0 {
 		p, dir = &peers{Cluster: opt.Cluster}, rankDir(cmp.Or(dir, opt.Checkpoint), opt.Cluster.Rank())
 	}
 	if dir == "" {
-		return false
+		return nil
 	}
-	m, err := parseManifest(dir, manifestName)
-	return slices.Contains(gather(p, err == nil && kind(m.Model)), true)
+	var own []storedSearch
+	if m, err := parseManifest(dir, manifestName); err == nil { // otherwise the search reports the error
+		own = append(own, storedSearch{m.Model, m.Number})
+	}
+	return slices.Concat(gather(p, own)...)
+}
+
+// restartIfCorrected changes the options of a run whose checkpoint precedes a correction of the model, so that it searches
+// from the start. The stored states followed other rules, and a mixture of both would check neither. The checkpoint stays
+// until the new search replaces it. All ranks must call it together.
+func restartIfCorrected(info *contract.Info, opt *Options) {
+	correction, newest := "", 0
+	for _, s := range storedSearches(opt) {
+		if s.Model.Spec == info.Name && s.Model.Variant == opt.Variant {
+			correction, newest = cmp.Or(correction, correctionSince(info, s.Model)), max(newest, s.Number)
+		}
+	}
+	if correction == "" {
+		return
+	}
+	if opt.Notes != nil {
+		fmt.Fprintf(opt.Notes, "%s: searching from the start, because the model has been corrected since its checkpoint: %s\n",
+			info.Name, correction)
+	}
+	if opt.Resume == "" || opt.Resume == opt.Checkpoint {
+		opt.replaces = newest
+	}
+	opt.Resume = ""
+}
+
+// correctionSince describes how a model has been corrected since a checkpoint. It returns "" for a checkpoint of today's
+// rules, and for one with other constants, which belongs to another search and must not be replaced.
+func correctionSince(info *contract.Info, stored identity) string {
+	if slices.Equal(stored.Constants, info.Constants) && !stored.Corrected {
+		return info.Correction
+	}
+	if info.Superseded != nil {
+		return info.Superseded(stored.Constants)
+	}
+	return ""
 }
 
 // resume restores a checkpoint. The search is then in the same state as after nextLevel.

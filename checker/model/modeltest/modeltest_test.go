@@ -162,7 +162,6 @@ func TestAttributesOfAMessage(t *testing.T) {
 	}
 	m := model.New("lease", state{})
 	m.Action("Send", func(s *state) bool { s.Net.Send(0, 1, write{7}); return true })
-	//lint:ignore SA1019 Released programs use this form.
 	model.Receive(m, "Store", func(s *state) *model.Network[write] { return &s.Net },
 		func(s *state, e model.Envelope[write]) bool { s.Written = e.Body.Token; return true })
 	for line, want := range map[string]error{

@@ -20,9 +20,6 @@ func (l *Log) Image() *image.Image { return l.image }
 // InTransaction reports whether the last transaction is still open.
 func (l *Log) InTransaction() bool { return l.state.Transaction != nil }
 
-// ClusterID returns the id in the ClusterIdRecord, or "".
-func (l *Log) ClusterID() string { return l.state.Cluster }
-
 // Apply applies a batch.
 func (l *Log) Apply(b node.Batch) error { return l.state.Batch(l.image, b) }
 

@@ -9,7 +9,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"log/slog"
-	"path/filepath"
 	"slices"
 	"sync"
 
@@ -29,17 +28,6 @@ type Recorder struct {
 // New returns a recorder that calls sink with one event at a time.
 func New(sink func(*setup.Event) error) *Recorder {
 	return &Recorder{sink: sink, end: func() error { return nil }}
-}
-
-// Open returns a recorder that appends to a file beside the node's trace, as earlier releases of kraftd did.
-func Open(trace string, node int32) (*Recorder, error) {
-	w, err := setup.Append(filepath.Join(filepath.Dir(trace), setup.FileName(node)), node)
-	if err != nil {
-		return nil, err
-	}
-	r := New(w.Write)
-	r.end = w.Close
-	return r, nil
 }
 
 // Watch stamps later events with the replica's incarnation and event count, which it gets by calling at.

@@ -172,7 +172,7 @@ func (e *emptyNode) decide(round []answer) (action, waitsFor string, err error) 
 		return "", fmt.Sprintf("node %d to create the cluster", lowest(round).ID), nil
 	}
 	for _, a := range round {
-		if a.Process != e.process && !a.Old && !slices.Equal(a.Founders, founders) {
+		if a.Process != e.process && !slices.Equal(a.Founders, founders) {
 			return "", fmt.Sprintf("node %d at %s to agree on the first voters: it must list and reach the same nodes", a.ID, a.addr), nil
 		}
 	}

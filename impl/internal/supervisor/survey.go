@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net"
@@ -20,8 +21,7 @@ import (
 )
 
 // This file has the questions and answers of empty nodes. An empty node lists wire.StageFeature in its ApiVersions responses,
-// and answers a call without content with its emptyInfo. Earlier releases of kraftd do only the former, and those of embedded
-// nodes only the latter.
+// and answers a call without content with its emptyInfo.
 
 // The levels of wire.StageFeature.
 const stageEmpty, stageFormatted, stageUnknown = 1, 2, 3
@@ -32,9 +32,8 @@ func stage(level int16) []wire.Feature {
 
 // emptyInfo is the response of an empty node. emptyPrefix precedes it.
 type emptyInfo struct {
-	ID   int32
-	Join []string
-	// Earlier releases have none of the following fields.
+	ID         int32
+	Join       []string
 	Process    uint64   `json:",omitempty"`
 	Founders   []uint64 `json:",omitempty"`
 	Cluster    string   `json:",omitempty"` // the id that is configured
@@ -43,6 +42,9 @@ type emptyInfo struct {
 }
 
 const emptyPrefix = "empty "
+
+// errOldNode is the answer of an empty node that cannot name the founders. Counting it could create two clusters.
+var errOldNode = errors.New("it runs a release before 0.11, which cannot agree on the first voters: upgrade it")
 
 // emptyNode is one wait of a node whose directory is empty.
 type emptyNode struct {
@@ -131,7 +133,7 @@ func (e *emptyNode) ask(ctx context.Context, addr string) answer {
 		case p.Stage == 0:
 			return answer{addr: addr, Answer: setup.Answer{Running: true}}
 		case !p.Offered[wire.Envelope].OK:
-			return e.answerOf(addr, emptyInfo{ID: int32(p.Node), Formatted: p.Stage == stageFormatted})
+			return answer{addr: addr, err: errOldNode}
 		}
 	}
 	response, err := node.Call(ctx, e.cfg, addr, nil)
@@ -139,6 +141,9 @@ func (e *emptyNode) ask(ctx context.Context, addr string) answer {
 	text, empty := bytes.CutPrefix(response, []byte(emptyPrefix))
 	if empty {
 		err = json.Unmarshal(text, &info)
+	}
+	if err == nil && empty && info.Process == 0 {
+		err = errOldNode
 	}
 	if err != nil {
 		return answer{addr: addr, err: err}
@@ -155,10 +160,6 @@ func (e *emptyNode) ask(ctx context.Context, addr string) answer {
 func (e *emptyNode) answerOf(addr string, info emptyInfo) answer {
 	a := answer{addr: addr, formatted: info.Formatted}
 	a.Answer = setup.Answer{Empty: true, ID: info.ID, Process: info.Process, Founders: info.Founders, HadCluster: info.HadCluster}
-	a.Old = info.Process == 0
-	if a.Old {
-		a.Process = 1 + uint64(uint32(info.ID))
-	}
 	switch own := e.cfg.ClusterID; {
 	case info.Join != nil && e.Join != nil && !slices.Equal(info.Join, e.Join):
 		a.refusal = fmt.Errorf("the node at %s has Config.Join %q: with Config.Bootstrap, all nodes need the same list", addr, info.Join)

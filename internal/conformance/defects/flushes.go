@@ -239,7 +239,6 @@ var Flushes = []Flush{
 	{Site: "impl/replicated/members.go: fsys.SyncDir(n.cfg.Dir)", Reason: "if the marker file reappears, the node joins again, which is safe"},
 	{Site: "impl/replicated/disk.go: n.machine.Sync(int64(n.node.State().LogStart))", Reason: "flushes the user's storage, which is not a file of the node; TestDiskMachineResumes crashes it"},
 	{Site: "impl/replicated/internal/session/disk.go: m.disk.Sync(keep)", Reason: "forwards that call to the user's machine"},
-	{Site: "impl/node/deprecated.go: l.Flush(id, end)", Reason: "forwards a deprecated method that the node itself does not call"},
 	{Site: "impl/recovery/directory.go: d.fsys.SyncDir(d.path)", What: "each name that a recovery changes", Tests: "TestBackupIsDurable", NoSeeds: true},
 	{Site: "impl/recovery/directory.go: f.Sync()", What: "each file that a repair writes or cuts", Tests: "TestEveryCrashOfARepair", NoSeeds: true},
 	{Site: "impl/recovery/directory.go: d.flush()", Reason: "calls the flush of a directory above"},

@@ -37,9 +37,6 @@ type Line struct {
 
 // Cast is a cluster that a script controls. Replicas are numbered 1 to n. Messages returns the messages in flight,
 // excluding parked fetches.
-//
-// Cast gained Refused after the first release: pass an older implementation to [Adapt]. It will
-// not gain more methods.
 type Cast interface {
 	Line(id kraft.ID) Line
 	Messages() []kraft.Msg

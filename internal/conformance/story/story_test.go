@@ -1,11 +1,9 @@
 package story_test
 
 import (
-	"errors"
 	"testing"
 
 	"github.com/cockroachdb/datadriven"
-	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/internal/conformance/story"
 )
@@ -34,18 +32,4 @@ func TestStories(t *testing.T) {
 			})
 		})
 	}
-}
-
-func TestAdaptPlaysACastWithoutRefused(t *testing.T) {
-	p := story.Play{New: func(c story.Cluster) (story.Cast, error) {
-		cast, err := story.NewSpec(c)
-		return story.Adapt(struct{ story.LegacyCast }{cast}), err
-	}}
-	_, err := p.Command("cluster", []string{"voters=3"})
-	require.NoError(t, err)
-	out, err := p.Command("timeout", []string{"A"})
-	require.NoError(t, err)
-	require.Contains(t, out, "Prospective")
-	_, err = p.Command("refused", []string{"A"})
-	require.ErrorIs(t, err, errors.ErrUnsupported)
 }

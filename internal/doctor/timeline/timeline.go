@@ -60,11 +60,6 @@ type Finding = diagnosis.Finding
 // Empty reports whether the logs have no line about a quorum and no error.
 func (a *Timeline) Empty() bool { return len(a.Voters)+len(a.Elections)+len(a.Signs) == 0 && !a.roles }
 
-// Tells is the opposite of Empty.
-//
-// Deprecated: Use [Timeline.Empty].
-func (a *Timeline) Tells() bool { return !a.Empty() }
-
 // Election describes the election for one epoch, according to the logs.
 type Election struct {
 	Epoch int32 `json:"epoch"`

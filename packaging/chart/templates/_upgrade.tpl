@@ -64,18 +64,3 @@ Nothing is checked if the pods are replaced by hand, or if none is ready: there 
 {{- end }}
 {{- join "," $all }}
 {{- end }}
-
-{{/* Not empty if a pod reads the ConfigMap of an earlier chart, or Kubernetes may still create such a pod. */}}
-{{- define "kraftd.readsEarlierSettings" }}
-{{- $name := include "kraftd.name" . }}
-{{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
-{{- $pods := list (dig "spec" "template" dict $live) }}
-{{- range until (int (dig "spec" "replicas" 0 $live)) }}
-{{- $pods = append $pods (lookup "v1" "Pod" $.Release.Namespace (printf "%s-%d" $name (add . $.Values.firstNodeId))) }}
-{{- end }}
-{{- range $pods }}
-{{- range dig "spec" "containers" list . }}
-{{- range .envFrom }}{{ if eq (dig "configMapRef" "name" "" .) $name }}true{{ end }}{{ end }}
-{{- end }}
-{{- end }}
-{{- end }}

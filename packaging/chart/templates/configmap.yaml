@@ -22,14 +22,3 @@ metadata:
   annotations:
     helm.sh/hook: pre-install,pre-upgrade
 data: {{ ternary dict (dict "KAFKA_QUORATE_FORMAT" "auto") $mayCreate | toJson }}
-{{- $earlier := lookup "v1" "ConfigMap" .Release.Namespace $name }}
-{{- if and $earlier (include "kraftd.readsEarlierSettings" .) }}
----
-# The pods of earlier charts read all their settings from here. It stays as it is until they are replaced.
-apiVersion: v1
-kind: ConfigMap
-metadata:
-  name: {{ $name }}
-  labels: {{- include "kraftd.selector" . | nindent 4 }}
-data: {{ set $earlier.data "KAFKA_QUORATE_FORMAT" (ternary "bootstrap" "auto" $mayCreate) | toJson }}
-{{- end }}

@@ -3,6 +3,7 @@ package creation
 import (
 	"fmt"
 
+	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/module"
 )
 
@@ -20,8 +21,6 @@ type Model struct {
 	Emptied, Reformatted bool
 	// Unformatted lets static voters start on empty directories.
 	Unformatted bool
-	// isSuperseded selects the model of 0.9, in which a refusal leaves the directory unchanged.
-	isSuperseded bool
 }
 
 func (m *Model) constants() string {
@@ -29,20 +28,21 @@ func (m *Model) constants() string {
 	if m.Emptied || m.Reformatted || m.Unformatted { // the checkpoints of the other models have the shorter text
 		text += fmt.Sprintf(", emptied %t, reformatted %t, unformatted %t", m.Emptied, m.Reformatted, m.Unformatted)
 	}
-	if m.Reformatted && !m.isSuperseded {
-		text += ", refusals are stored"
+	if m.Reformatted {
+		text += storedRefusals
 	}
 	return text
 }
 
-// superseded returns a model as 0.9 defined it, for its checkpoints, or nil if it has not changed.
-func superseded(m *Model) (*Model, string) {
-	if !m.Reformatted {
-		return nil, ""
+// storedRefusals is missing from the constants of the checkpoints of 0.9, in which a founder forgot its refusal.
+const storedRefusals = ", refusals are stored"
+
+// superseded implements [contract.Info.Superseded].
+func (m *Model) superseded(stored []contract.Constant) string {
+	if len(stored) == 1 && stored[0].Value+storedRefusals == m.constants() {
+		return "a founder's refusal is now final"
 	}
-	former := *m
-	former.isSuperseded = true
-	return &former, "a founder's refusal is now final"
+	return ""
 }
 
 // Module lists the models and mutations of creating a cluster.
@@ -61,9 +61,8 @@ var listing = module.Listing[Model, Rules]{
 		module.Switch("static", func(m *Model) *bool { return &m.Static }),
 		module.Switch("misconfigured", func(m *Model) *bool { return &m.Misconfigured }),
 	},
-	Superseded: superseded,
-	Check:      func(*Model) error { return nil },
-	New:        func(m *Model, r *Rules, _ module.Drop) module.Subject { return module.Stepped[State](&machine{m, r}) },
+	Check: func(*Model) error { return nil },
+	New:   func(m *Model, r *Rules, _ module.Drop) module.Subject { return module.Stepped[State](&machine{m, r}) },
 }
 
 var models = []Model{

@@ -109,9 +109,10 @@ type machine struct {
 func (m *machine) Info() *contract.Info {
 	return &contract.Info{
 		Name: m.model.Name, Actions: actionNames, Properties: Properties, FormatStep: formatStep,
-		Processes: []string{"A", "B", "C"},
-		Constants: []contract.Constant{{Name: "model", Value: m.model.constants()}},
-		Hides:     []string{"elections and the log", "nodes that are in no list, such as brokers", "a format that is interrupted"},
+		Processes:  []string{"A", "B", "C"},
+		Constants:  []contract.Constant{{Name: "model", Value: m.model.constants()}},
+		Superseded: m.model.superseded,
+		Hides:      []string{"elections and the log", "nodes that are in no list, such as brokers", "a format that is interrupted"},
 	}
 }
 
@@ -289,9 +290,7 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), _ func(contract
 			step(i, actionLead, 0)
 		} else if was.Disk.isStandalone() { // it exits, and is started again
 			n.Round = [numNodes]Answer{}
-			if !m.model.isSuperseded {
-				n.Disk = Refused
-			}
+			n.Disk = Refused
 			step(i, actionRefuse, 0)
 		}
 		if was.Disk == Blank && m.rules.MayJoin(survey) {

@@ -5,9 +5,6 @@ import "github.com/quorate/quorate/checker/module"
 // Module lists the models and mutations of the shipped checkpoint protocol.
 func Module() *module.Module { return module.Of(&listing) }
 
-// Deprecated: use Module.
-func Concern() *module.Module { return Module() }
-
 var listing = module.Listing[Model, Rules]{
 	Name: "kafkasqlc", Doc: "checkpoints of a SQL store as they were shipped, with markers in the journal",
 	Actions: actionNames, Mutants: []string{WaiterTimeout.String(), RetentionByTime.String()}, Properties: Properties,

@@ -26,19 +26,6 @@ type Model struct {
 	AutoJoin bool
 	// Delayed keeps fetches and resignations in flight. Unflushed makes a flush a step of its own, as Crashes does too.
 	Delayed, Unflushed bool
-
-	// isSuperseded restores the releases up to 0.9, in which only Unflushed did that.
-	isSuperseded bool
-}
-
-// superseded returns a model as those releases defined it, for their checkpoints, or nil if it has not changed.
-func superseded(m *Model) (*Model, string) {
-	if m.Unflushed || m.Crashes == 0 {
-		return nil, ""
-	}
-	former := *m
-	former.isSuperseded = true
-	return &former, kraft.UnmergedFlushes
 }
 
 func (m *Model) constants() string {
@@ -69,7 +56,7 @@ func (m Model) derived() *Model {
 	} else if m.AutoJoin {
 		m.InFlight = 2
 	}
-	m.MergeFlush = !m.Unflushed && (m.Crashes == 0 || m.isSuperseded)
+	m.MergeFlush = !m.Unflushed && m.Crashes == 0
 	return &m
 }
 
@@ -166,7 +153,7 @@ var listing = module.Listing[Model, Rules]{
 		module.Switch("any-in-flight", func(m *Model) *bool { return &m.AnyInFlight }),
 		module.Switch("sets", func(m *Model) *bool { return &m.Sets }),
 	},
-	Rename: func(m *Model, name string) { m.Name = name }, Superseded: superseded,
+	Rename: func(m *Model, name string) { m.Name = name },
 	New: func(m *Model, r *Rules, _ module.Drop) module.Subject {
 		return module.Interned(newSystem(m.derived(), r))
 	},

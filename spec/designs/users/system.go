@@ -61,6 +61,7 @@ func newSystem(m *Model, r *Rules) *system {
 		s.info.Actions, s.info.Properties = append(slices.Clone(actionNames), live.FaultsStop), append(slices.Clone(Properties), settlesProperty)
 	}
 	s.info.Constants = []contract.Constant{{Name: "model", Value: m.constants()}}
+	s.info.Superseded = m.Model.MergedFlushes(m.constants())
 	s.info.Budgets = append(slices.Clone(s.info.Budgets), contract.BudgetInfo{Name: "damaged files or takeovers", Limit: m.Damage})
 	s.info.Legend += "; a machine's records are pairs of hex digits, epoch and offset"
 	s.info.Hides = append(slices.Clone(s.info.Hides), "A node has one waiting request at a time.")

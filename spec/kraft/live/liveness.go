@@ -199,7 +199,7 @@ func (s *LiveSystem) free(r *LiveReplica, out *liveSteps) {
 		s.try(r, nil, kraft.ActionInstallSnapshot, kraft.Args{}, out)
 		s.try(r, nil, kraft.ActionAbandonSnapshot, kraft.Args{}, out)
 	}
-	if r.Writing() > 0 {
+	if r.SnapshotInProgress > 0 {
 		s.try(r, nil, kraft.ActionFinishSnapshot, kraft.Args{SnapshotEnd: r.SnapshotInProgress}, out)
 	}
 	s.timeOut(r, out)

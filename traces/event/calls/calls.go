@@ -3,12 +3,7 @@
 package calls
 
 import (
-	"encoding/json"
-	"errors"
-	"fmt"
 	"hash/crc32"
-	"os"
-	"sync"
 )
 
 // Version is the version of the format.
@@ -57,46 +52,3 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 func Digest(value []byte) uint64 {
 	return uint64(crc32.ChecksumIEEE(value)&(1<<21-1))<<32 | uint64(crc32.Checksum(value, castagnoli))
 }
-
-// FileName returns the name of a node's file.
-func FileName(node int32) string { return fmt.Sprintf("calls-%d.ndjson", node) }
-
-// Writer appends events to a file. It is safe for concurrent use.
-type Writer struct {
-	mu   sync.Mutex
-	file *os.File
-	err  error // the first
-}
-
-// Open opens a file for appending and records the start of a process. It first terminates any line that a crash
-// left incomplete.
-func Open(path string) (*Writer, error) {
-	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
-	if err != nil {
-		return nil, err
-	}
-	w := &Writer{file: file}
-	_, w.err = file.WriteString("\n")
-	if err := w.Write(Event{Action: Start}); err != nil {
-		return nil, errors.Join(err, file.Close())
-	}
-	return w, nil
-}
-
-// Write passes an event to the operating system. After an error, it writes nothing and returns that error.
-func (w *Writer) Write(e Event) error {
-	e.Version = Version
-	line, err := json.Marshal(e)
-	if err != nil {
-		return err
-	}
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if w.err == nil {
-		_, w.err = w.file.Write(append(line, '\n'))
-	}
-	return w.err
-}
-
-// Close records that the node has stopped, and closes the file.
-func (w *Writer) Close() error { return errors.Join(w.Write(Event{Action: Close}), w.file.Close()) }

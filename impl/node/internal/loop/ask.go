@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/core"
-	"github.com/quorate/quorate/impl/driver"
 	"github.com/quorate/quorate/impl/internal/catchup"
 	"github.com/quorate/quorate/impl/node/internal/lifecycle"
 )
@@ -45,19 +44,6 @@ func (l *Loop) ask(f func(*stepper)) bool {
 	case <-l.group.Ctx.Done():
 		return false
 	}
-}
-
-// WithHooks calls f between two steps, and then sends the messages that f queued through the hooks.
-func (l *Loop) WithHooks(f func(driver.Hooks) error) (err error) {
-	if !l.ask(func(st *stepper) {
-		err = f(st)
-		st.dispatch()
-		st.finish()
-		lifecycle.Signal(l.Progress)
-	}) {
-		return lifecycle.ErrStopped
-	}
-	return err
 }
 
 // Needs returns the log offsets that a leader must retain for replicas that are catching up.

@@ -68,8 +68,6 @@ type Config struct {
 	Dialer      *dial.Dialer
 	Addresses   *peers.AddressBook
 	Recorder    *recording.Recorder
-	// Discover stops a node without a cluster id that would follow a second leader.
-	Discover bool
 	// Repaired marks the recording of a replica whose directory was repaired before it started.
 	Repaired bool
 	// RetryCheckpoints keeps the node running if it cannot save the committed offset.

@@ -1,8 +1,6 @@
 package loop
 
 import (
-	"errors"
-	"fmt"
 	"sync"
 	"time"
 
@@ -73,7 +71,7 @@ func (st *stepper) publish() bool {
 	was := st.state.Load()
 	is := &State{State: st.replica.State(), VoterSet: st.voterSet}
 	is.Committed = max(was.Committed, is.HighWatermark)
-	if !st.oneLeader(is.Leader) || *was == *is {
+	if *was == *is {
 		return false
 	}
 	st.state.Store(is)
@@ -99,23 +97,3 @@ func (st *stepper) noteChange(was, is *State) {
 		st.endStall(anyProgress)
 	}
 }
-
-// oneLeader stops a node without a cluster id that turns to a second leader, before any record of that leader is visible.
-// The two might belong to different clusters. It returns false if it has stopped the node.
-func (st *stepper) oneLeader(leader core.ReplicaID) bool {
-	if !st.cfg.Discover || leader == core.NoReplica || st.cfg.Codec.Cluster() != "" {
-		return true
-	}
-	if st.followed == nil {
-		first := leader // so that the argument does not escape
-		st.followed = &first
-	}
-	if *st.followed == leader {
-		return true
-	}
-	st.group.Fail(fmt.Errorf("%w: replica %d, after replica %d", ErrOtherLeader, leader, *st.followed))
-	return false
-}
-
-// ErrOtherLeader stops a node without a cluster id that would follow a second leader.
-var ErrOtherLeader = errors.New("the leader changed before the cluster id was known")

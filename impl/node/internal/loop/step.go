@@ -50,9 +50,8 @@ type stepper struct {
 	tracing tracing
 
 	// What has been published.
-	voterSet       *core.VoterSet  // as last passed to UseVoters
-	followed       *core.ReplicaID // the first leader followed while the cluster id is unknown
-	knownCommitted core.Offset     // the highest offset that this process or an earlier one knew to be committed
+	voterSet       *core.VoterSet // as last passed to UseVoters
+	knownCommitted core.Offset    // the highest offset that this process or an earlier one knew to be committed
 
 	// A clean stop has begun, and ends by the deadline at the latest.
 	resigned bool

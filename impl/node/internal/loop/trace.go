@@ -68,7 +68,6 @@ func (st *stepper) description() *event.Replica {
 		Dir: c.Directory.String(), Inc: st.cfg.Incarnation, Conns: st.tracing.conns, Cluster: st.cfg.Codec.Cluster(),
 		PreVote: c.PreVote, FetchTimeout: int64(c.FetchTimeout), Committed: int64(st.knownCommitted),
 	}
-	d.Discovers = st.cfg.Discover && d.Cluster == ""
 	for _, v := range c.Voters {
 		d.Voters = append(d.Voters, int32(v.ID))
 	}

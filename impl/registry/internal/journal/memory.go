@@ -86,14 +86,6 @@ func (m *Memory) fault(what string) (before, after error) {
 	return f(what)
 }
 
-// SetFault calls f before each append, with "append" or "checkpoint". If f returns before, the append fails. If it
-// returns after, the append succeeds but returns that error. Nil removes the fault.
-func (m *Memory) SetFault(f func(what string) (before, after error)) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.faults = f
-}
-
 // Read implements [Journal].
 func (m *Memory) Read(ctx context.Context, from int64) ([]Record, int64, error) {
 	for {

@@ -220,25 +220,6 @@ func (d *DB) Uses(ctx context.Context, id int, deleted bool) ([]Schema, error) {
 	return all, rows.Err()
 }
 
-// Lookup finds a schema under a subject. It returns a [*Refusal] if there is no match.
-func (d *DB) Lookup(ctx context.Context, subject, schemaType, text string, references []Reference, deleted bool) (Schema, error) {
-	refs, err := encodeExtras(references, "", "")
-	if err != nil {
-		return Schema{}, err
-	}
-	s := Schema{Subject: subject, Type: schemaType, Text: text, References: references}
-	err = d.read.QueryRowContext(ctx, `SELECT v.version, v.deleted, s.id FROM schemas s JOIN versions v ON v.schema = s.id
-		WHERE s.hash = ? AND v.subject = ? AND v.deleted <= ? ORDER BY v.version DESC LIMIT 1`, hashOf(schemaType, text, refs), subject, deleted).
-		Scan(&s.Version, &s.Deleted, &s.ID)
-	if errors.Is(err, sql.ErrNoRows) {
-		if _, err := d.Versions(ctx, subject, deleted); err != nil {
-			return s, err
-		}
-		return s, refuse(40403, "Schema not found")
-	}
-	return s, err
-}
-
 // Referrers returns the ids of the schemas that refer to a version.
 func (d *DB) Referrers(ctx context.Context, subject string, version int) ([]int, error) {
 	return list[int](ctx, d.read, `SELECT schema FROM refs WHERE subject = ? AND version = ? ORDER BY schema`, subject, version)

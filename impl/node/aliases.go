@@ -9,7 +9,8 @@ import (
 	"github.com/quorate/quorate/internal/shared/host"
 )
 
-// Aliases of types that moved to other packages.
+// This file gives public names to the parts of private packages that a user of a node needs.
+
 type (
 	// TLS has the keys and certificates of connections.
 	TLS = ssl.TLS
