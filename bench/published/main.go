@@ -19,7 +19,7 @@ import (
 	"github.com/quorate/quorate/checker/gate"
 	"github.com/quorate/quorate/checker/liveness"
 	"github.com/quorate/quorate/checker/module"
-	"github.com/quorate/quorate/internal/shared/overlay"
+	"github.com/quorate/quorate/internal/shared/planted"
 	"github.com/quorate/quorate/internal/shared/planted/published"
 	"github.com/quorate/quorate/spec/audit"
 )
@@ -30,7 +30,7 @@ const list = "internal/shared/planted/published/bugs.go"
 func main() {
 	log.SetFlags(0)
 	var err error
-	if id := os.Getenv(published.Variable); id != "" {
+	if id := os.Getenv(planted.Switch); id != "" {
 		err = report(id)
 	} else {
 		err = run(os.Args[1:])
@@ -43,7 +43,7 @@ func main() {
 // run builds this program with all edits, and runs it for each of the named bugs, or for all.
 func run(only []string) error {
 	for _, id := range only {
-		if !slices.ContainsFunc(published.Bugs, func(b published.Bug) bool { return b.ID == id }) {
+		if !slices.ContainsFunc(published.Bugs, func(b planted.Fault) bool { return b.Name == id }) {
 			return fmt.Errorf("unknown bug %q: see %s", id, list)
 		}
 	}
@@ -52,7 +52,11 @@ func run(only []string) error {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	overlayFile, err := writeOverlay(".", dir)
+	files, err := published.Sources(".", published.Bugs...)
+	if err != nil {
+		return fmt.Errorf("update %s: %w", list, err)
+	}
+	overlayFile, err := files.Write(".", dir)
 	if err != nil {
 		return err
 	}
@@ -61,34 +65,22 @@ func run(only []string) error {
 		return fmt.Errorf("building the edited specifications: %w\n%s", err, out)
 	}
 	for _, b := range published.Bugs {
-		if len(only) == 0 || slices.Contains(only, b.ID) {
+		if len(only) == 0 || slices.Contains(only, b.Name) {
 			cmd := exec.Command(program)
-			cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), published.Variable+"="+b.ID), os.Stdout, os.Stderr
+			cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), planted.Switch+"="+b.Name), os.Stdout, os.Stderr
 			if err := cmd.Run(); err != nil {
-				return fmt.Errorf("%s: %w", b.ID, err)
+				return fmt.Errorf("%s: %w", b.Name, err)
 			}
 		}
 	}
 	return nil
 }
 
-// writeOverlay writes edited copies of the sources under root to dir, and returns the path of the
-// overlay file for go build.
-func writeOverlay(root, dir string) (string, error) {
-	files := overlay.Files{}
-	for _, b := range published.Bugs {
-		if err := b.Apply(files, root); err != nil {
-			return "", fmt.Errorf("update %s in %s: %w", b.ID, list, err)
-		}
-	}
-	return files.Write(root, dir)
-}
-
 // report prints the score of the active bug.
 func report(id string) error {
-	b, _ := module.Named(published.Bugs, func(b *published.Bug) bool { return b.ID == id })
+	b, _ := module.Named(published.Bugs, func(b *planted.Fault) bool { return b.Name == id })
 	verdict := "not expressible"
-	for _, name := range strings.Fields(b.Module) {
+	for _, name := range strings.Fields(b.Subject) {
 		m := audit.Specifications[slices.IndexFunc(audit.Specifications, func(m *module.Module) bool { return m.Name == name })]
 		var err error
 		if verdict, err = score(m, slices.Contains(published.OfProgress, id)); err != nil {

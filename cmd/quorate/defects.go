@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/checker/command"
 	"github.com/quorate/quorate/internal/conformance/defects"
+	"github.com/quorate/quorate/internal/shared/planted"
 )
 
 func newDefects() *cobra.Command {
@@ -47,7 +48,7 @@ func runDefects(cmd *cobra.Command, only string, o defects.Options) error {
 	if err != nil {
 		return err
 	}
-	root, err := defects.Root()
+	root, err := planted.Root()
 	if err != nil {
 		return err
 	}
@@ -60,7 +61,7 @@ func runDefects(cmd *cobra.Command, only string, o defects.Options) error {
 		return err
 	}
 	flushes := slices.DeleteFunc(pairs, func(p defects.FlushResult) bool { return !match.MatchString(p.Key()) })
-	list := slices.DeleteFunc(slices.Clone(defects.Core), func(d defects.Defect) bool { return !match.MatchString(d.Name) })
+	list := slices.DeleteFunc(slices.Clone(defects.Core), func(d planted.Fault) bool { return !match.MatchString(d.Name) })
 	if len(flushes)+len(list) == 0 {
 		return fmt.Errorf("nothing matches %q", only)
 	}

@@ -88,7 +88,7 @@ var table = []row{
 	{"internal/shared/client", []string{"impl/config", "impl/sasl", "impl/ssl", "impl/wire", "internal/shared/host"}, "it is a client, not a node"},
 	{"internal/shared/differential", []string{"impl/...", "kafka/..."}, "Kafka is compared with the implementation, not with a model"},
 	{"internal/shared/host", []string{"impl/fs", "impl/lock"}, "it is the operating system, below every part of a node"},
-	{"internal/shared/planted", []string{"internal/shared/overlay"}, "it edits and builds any program, and knows none"},
+	{"internal/shared/planted", []string{"internal/shared/overlay", "internal/shared/planted"}, "it edits and builds any program, and knows none"},
 	{"internal/shared/typecheck", []string{"internal/shared/overlay"}, "it checks any edited package, and knows none"},
 	{"internal/shared/violations", []string{"spec/kraft", "checker/contract"}, "test runs for the users of the properties"},
 	{"internal/doctor", []string{"internal/doctor/...", "internal/shared/...", "impl/...", "kafka/...", "traces/metadatalog"}, "the doctor reads a cluster, and runs no model or simulation"},

@@ -1,9 +1,9 @@
 // Package defects injects defects into the implementation and reports which check detects each. It is a mutation
 // test of the checks.
 //
-// A defect changes a few lines in functions of impl. The source files are not modified: the go command compiles
+// A defect is a [planted.Fault] in functions of impl. The source files are not modified: the go command compiles
 // changed copies instead (go build -overlay). The copies contain all defects, each behind a switch, so one [Build]
-// is enough; the environment variable QUORATE_DEFECT selects the defect of a run. There are two tables:
+// is enough; the environment variable QUORATE_FAULT selects the defect of a run. There are two tables:
 //
 //   - [Flushes]: each call in impl that makes data durable is removed in turn. The calls
 //     are found by their types, so that none is missed.

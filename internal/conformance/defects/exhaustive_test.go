@@ -9,71 +9,72 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/quorate/quorate/internal/shared/planted"
 	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // walkFaults are mistakes with timers and voters that break no safety property in a short run. The walk of the core must show each.
-var walkFaults = []Defect{
-	{Name: "removed-leader-keeps-quorum", Wrong: "a removed leader counts itself for check-quorum (KAFKA-16531)", Edits: []Edit{
+var walkFaults = []planted.Fault{
+	{Name: "removed-leader-keeps-quorum", What: "a removed leader counts itself for check-quorum (KAFKA-16531)", Edits: []planted.Edit{
 		in("checkquorum.go", "\tif r.self >= 0 {\n\t\tn = 1\n", "\tif true {\n\t\tn = 1\n"),
 	}},
-	{Name: "replaced-disk-counts", Wrong: "a leader credits a voter with the fetches of its replaced disk", Edits: []Edit{
+	{Name: "replaced-disk-counts", What: "a leader credits a voter with the fetches of its replaced disk", Edits: []planted.Edit{
 		in("fetch_leader.go", "voterIndex(r.voters, m.From); i >= 0 {\n\t\tv := &r.lead.voters[i]\n",
 			"r.voterSet.index(m.From.ID); i >= 0 {\n\t\tv := &r.lead.voters[i]\n"),
 	}},
-	{Name: "removed-leader-stays", Wrong: "a leader keeps leading after its removal is committed", Edits: []Edit{
+	{Name: "removed-leader-stays", What: "a leader keeps leading after its removal is committed", Edits: []planted.Edit{
 		in("replica.go", "if r.isOwnRemovalCommitted() {", "if false {"),
 	}},
-	{Name: "diverging-fetch-keeps-quorum", Wrong: "a fetch that diverges counts for check-quorum", Edits: []Edit{
+	{Name: "diverging-fetch-keeps-quorum", What: "a fetch that diverges counts for check-quorum", Edits: []planted.Edit{
 		in("fetch_leader.go", "\t\tanswer.Diverging = d\n",
 			"if i := voterIndex(r.voters, m.From); i >= 0 {\nr.noteQuorum(i)\n}\nanswer.Diverging = d\n"),
 	}},
-	{Name: "heartbeat-keeps-quorum", Wrong: "a response to BeginQuorumEpoch counts for check-quorum", Edits: []Edit{
+	{Name: "heartbeat-keeps-quorum", What: "a response to BeginQuorumEpoch counts for check-quorum", Edits: []planted.Edit{
 		in("begin_end.go", "\t\tr.expectFirstFetches()\n", "\t\tr.expectFirstFetches()\n\t\tr.noteQuorum(p.voter)\n"),
 	}},
-	{Name: "vote-keeps-timer", Wrong: "a vote does not restart the voter's timer", Edits: []Edit{
+	{Name: "vote-keeps-timer", What: "a vote does not restart the voter's timer", Edits: []planted.Edit{
 		in("election.go", "\t\tr.restartElectionTimer()\n", ""),
 	}},
-	{Name: "epoch-restarts-timer", Wrong: "every newer epoch restarts the election timer", Edits: []Edit{
+	{Name: "epoch-restarts-timer", What: "every newer epoch restarts the election timer", Edits: []planted.Edit{
 		in("roles.go", "\tdefault: // keep", "\tdefault:\n\t\tr.restartElectionTimer() // keep"),
 	}},
-	{Name: "follower-resumes-old-timer", Wrong: "a follower that becomes unattached resumes its former election timer", Edits: []Edit{
+	{Name: "follower-resumes-old-timer", What: "a follower that becomes unattached resumes its former election timer", Edits: []planted.Edit{
 		in("roles.go", "\tcase Follower, Leader:\n", "\tcase Leader:\n"),
 	}},
-	{Name: "candidate-timer-short", Wrong: "a candidate waits for a tenth of the election timeout", Edits: []Edit{
+	{Name: "candidate-timer-short", What: "a candidate waits for a tenth of the election timeout", Edits: []planted.Edit{
 		in("roles.go", "\tr.done(actBecomeCandidate, nil)\n", "\tr.electionDeadline = r.now + r.patience()\n\tr.done(actBecomeCandidate, nil)\n"),
 	}},
-	{Name: "chunk-keeps-timer", Wrong: "a chunk of a snapshot does not restart the fetch timer", Edits: []Edit{
+	{Name: "chunk-keeps-timer", What: "a chunk of a snapshot does not restart the fetch timer", Edits: []planted.Edit{
 		in("snapshot_follower.go", "\tr.leaderResponded()\n", "\tr.follow.fetched, r.suspicion = true, suspicion{}\n"),
 	}},
-	{Name: "peer-holds-removed-voter", Wrong: "a peer that names the leader restarts the timer of a removed voter", Edits: []Edit{
+	{Name: "peer-holds-removed-voter", What: "a peer that names the leader restarts the timer of a removed voter", Edits: []planted.Edit{
 		in("discovery.go", "if !r.mayStand() {", "if true {"),
 	}},
-	{Name: "rejection-postpones-timer", Wrong: "a voter that rejects a candidate postpones its own election", Edits: []Edit{
+	{Name: "rejection-postpones-timer", What: "a voter that rejects a candidate postpones its own election", Edits: []planted.Edit{
 		in("election.go", "\treturn yes\n", `if !yes && r.role == Unattached && r.mayStand() {
 				r.electionDeadline = r.now + 3*r.cfg.ElectionTimeout/4
 			}
 			return yes
 		`),
 	}},
-	{Name: "fetch-timer-does-not-wake", Wrong: "a follower sleeps through its fetch timeout", Edits: []Edit{
+	{Name: "fetch-timer-does-not-wake", What: "a follower sleeps through its fetch timeout", Edits: []planted.Edit{
 		in("timers.go", "\t\treturn r.follow.deadline\n", "\t\treturn Never\n"),
 	}},
-	{Name: "check-quorum-does-not-wake", Wrong: "a leader sleeps through its check-quorum timeout", Edits: []Edit{
+	{Name: "check-quorum-does-not-wake", What: "a leader sleeps through its check-quorum timeout", Edits: []planted.Edit{
 		in("leader.go", "wake := r.LeadsUntil()", "wake := Never"),
 	}},
 }
 
 // fileFaults let a replica believe a wrong file. The test of package wrongfiles must show each.
-var fileFaults = []Defect{
-	{Name: "checksum-ignored", Wrong: "a batch is read in spite of its checksum", Edits: []Edit{
-		{"impl/log/batch.go", "castagnoli); want != have {", "castagnoli); want != have && false {"},
+var fileFaults = []planted.Fault{
+	{Name: "checksum-ignored", What: "a batch is read in spite of its checksum", Edits: []planted.Edit{
+		edit("impl/log/batch.go", "castagnoli); want != have {", "castagnoli); want != have && false {"),
 	}},
-	{Name: "record-offset-ignored", Wrong: "a record's offset is not compared with its place in the batch", Edits: []Edit{
-		{"impl/log/record.go", "if n <= 0 || have != delta {", "if n <= 0 || have != delta && false {"},
+	{Name: "record-offset-ignored", What: "a record's offset is not compared with its place in the batch", Edits: []planted.Edit{
+		edit("impl/log/record.go", "if n <= 0 || have != delta {", "if n <= 0 || have != delta && false {"),
 	}},
-	{Name: "text-after-election", Wrong: "quorum-state is believed although more text follows it", Edits: []Edit{
-		{"impl/quorumstate/codec.go", "!errors.Is(err, io.EOF) {", "!errors.Is(err, io.EOF) && false {"},
+	{Name: "text-after-election", What: "quorum-state is believed although more text follows it", Edits: []planted.Edit{
+		edit("impl/quorumstate/codec.go", "!errors.Is(err, io.EOF) {", "!errors.Is(err, io.EOF) && false {"),
 	}},
 }
 
@@ -87,7 +88,7 @@ func TestFileFaults(t *testing.T) {
 
 // requireTestFails runs a test as make check does, and requires a finding with each defect. make check itself shows that it passes
 // without one.
-func requireTestFails(t *testing.T, list []Defect, pkg, test, finding string) {
+func requireTestFails(t *testing.T, list []planted.Fault, pkg, test, finding string) {
 	testlevel.Require(t, testlevel.Merge)
 	overlayFile, err := withSwitches(t, list).Write(root(t), t.TempDir())
 	require.NoError(t, err)
@@ -100,9 +101,9 @@ func requireTestFails(t *testing.T, list []Defect, pkg, test, finding string) {
 	for _, d := range list {
 		t.Run(d.Name, func(t *testing.T) {
 			run := exec.Command(program, "-test.short", "-test.failfast", "-test.run", test)
-			run.Dir, run.Env = dir, append(os.Environ(), Switch+"="+d.Name, "TESTLEVEL=merge")
+			run.Dir, run.Env = dir, append(os.Environ(), planted.Switch+"="+d.Name, "TESTLEVEL=merge")
 			output, err := run.CombinedOutput()
-			require.Error(t, err, "%s passes, although %s", test, d.Wrong)
+			require.Error(t, err, "%s passes, although %s", test, d.What)
 			found := regexp.MustCompile(finding).Find(output)
 			require.NotEmpty(t, found, "%s", output)
 			t.Logf("%.200s", found)

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/internal/shared/overlay"
+	"github.com/quorate/quorate/internal/shared/planted"
 	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/spec/kraft/models"
 )
@@ -15,44 +16,44 @@ import (
 var floorSeeds = flag.Int("floor-mutations", 150, "the most `seeds` that TestFloorMutations tries for each mutation")
 
 // floorDefects has the specification's mutations of the floor, under the same names, as changes of the implementation.
-var floorDefects = []Defect{
-	{Name: "no-floor", Edits: []Edit{
-		{"impl/recovery/replica.go", "return core.LoseRecords(epoch, r.floor(), r.end.core(), r.knowsEnd)", "_ = epoch\n\treturn core.Position{}"},
+var floorDefects = []planted.Fault{
+	{Name: "no-floor", Edits: []planted.Edit{
+		edit("impl/recovery/replica.go", "return core.LoseRecords(epoch, r.floor(), r.end.core(), r.knowsEnd)", "_ = epoch\n\treturn core.Position{}"),
 	}},
-	{Name: "sole-voter-stands", Edits: []Edit{
+	{Name: "sole-voter-stands", Edits: []planted.Edit{
 		in("voters.go", "r.key())\n\tif r.hasFloor() {", "r.key())\n\tif r.hasFloor() && len(r.voters) > 1 {"),
 		in("voters.go", "\tif r.hasFloor() {\n\t\treturn false", "\tif r.hasFloor() {\n\t\treturn r.self >= 0"),
 	}},
-	{Name: "floor-in-memory", Edits: []Edit{
+	{Name: "floor-in-memory", Edits: []planted.Edit{
 		in("replica.go", "= r.durable, r.floor, r.voterSet.Dynamic()", "= r.durable, Position{}, r.voterSet.Dynamic()"),
 	}},
-	{Name: "floor-ignored-in-votes", Edits: []Edit{
+	{Name: "floor-ignored-in-votes", Edits: []planted.Edit{
 		in("election.go", "m.LastEpoch}.Reaches(r.floor)", "m.LastEpoch}.Reaches(Position{})"),
 	}},
-	{Name: "second-loss-lowers-floor", Edits: []Edit{
+	{Name: "second-loss-lowers-floor", Edits: []planted.Edit{
 		in("floor.go", "if !end.Reaches(floor) {", "if !end.Reaches(Position{}) {"),
 	}},
-	{Name: "floor-dropped-unflushed", Edits: []Edit{
+	{Name: "floor-dropped-unflushed", Edits: []planted.Edit{
 		in("floor.go", "positionAt(r.log.flushed)", "positionAt(r.log.end)"),
 	}},
-	{Name: "floor-only-for-voters", Edits: []Edit{
+	{Name: "floor-only-for-voters", Edits: []planted.Edit{
 		in("restart.go", "\tr.history.static = &VoterSet{Offset: StaticVoters}\n",
 			"\tif sets := disk.VoterSets; len(sets) > 0 && !slices.ContainsFunc(sets[len(sets)-1].Voters, func(v Voter) bool { return v.Key.ID == r.cfg.ID }) {\n"+
 				"\t\tr.floor = Position{}\n\t}\n\tr.history.static = &VoterSet{Offset: StaticVoters}\n"),
 	}},
-	{Name: "floor-epoch-from-log", Edits: []Edit{
-		{"impl/recovery/replica.go", "core.Epoch(r.epoch())", "core.Epoch(min(r.epoch(), max(r.remaining().end().epoch, 1)))"},
+	{Name: "floor-epoch-from-log", Edits: []planted.Edit{
+		edit("impl/recovery/replica.go", "core.Epoch(r.epoch())", "core.Epoch(min(r.epoch(), max(r.remaining().end().epoch, 1)))"),
 	}},
-	{Name: "floor-at-high-watermark", Edits: []Edit{
+	{Name: "floor-at-high-watermark", Edits: []planted.Edit{
 		in("floor.go", "r.floor.End = diverging.End", "r.floor.End = max(in.Message.HighWatermark, 1)"),
 	}},
 	// A loss closes all connections, so no old response can arrive. Here it survives in memory that simulated nodes share.
-	{Name: "old-response-lowers-floor", Edits: []Edit{
+	{Name: "old-response-lowers-floor", Edits: []planted.Edit{
 		in("fetch_follower.go", "\tif p.offset == Beyond {",
 			"\tif old, ok := oldEnds.Load(r.key()); p.offset != Beyond {\n\t\toldEnds.Store(r.key(), p.offset)\n"+
 				"\t} else if ok {\n\t\tin.Message.Diverging.End = old.(Offset)\n\t}\n\tif p.offset == Beyond {"),
 	}},
-	{Name: "never-asks-end", Edits: []Edit{
+	{Name: "never-asks-end", Edits: []planted.Edit{
 		in("floor.go", "return r.role == Follower && r.floor ==", "return false && r.floor =="),
 	}},
 }

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/shared/overlay"
+	"github.com/quorate/quorate/internal/shared/planted"
 	"github.com/quorate/quorate/internal/shared/typecheck"
 )
 
@@ -31,6 +32,8 @@ type Site struct {
 
 // Key returns an identifier of the site that does not depend on its line number.
 func (s *Site) Key() string { return s.File + ": " + s.Call }
+
+const module = "github.com/quorate/quorate"
 
 // flushing lists the functions that make data durable, as go/types names them without the module's path. A new function
 // that wraps one of them need not be added, since the call within it is found.
@@ -127,19 +130,19 @@ func sitesOf(root string, file *ast.File, fset *token.FileSet, info *types.Info)
 	return list, nil
 }
 
-// without returns the file with the call removed. Its arguments are kept, so that no variable becomes unused.
-func (s *Site) without(root string) (overlay.Files, error) {
+// omitted returns the defect that removes the call. Its arguments are kept, so that no variable becomes unused.
+func (f *FlushResult) omitted(root string) (planted.Fault, error) {
 	all := overlay.Files{}
-	if err := all.Load(root, s.File); err != nil {
-		return nil, err
+	if err := all.Load(root, f.File); err != nil {
+		return planted.Fault{}, err
 	}
-	text := all[s.File]
-	if s.end > len(text) || text[s.start:s.end] != s.Call {
-		return nil, fmt.Errorf("%s changed after it was parsed", s.File)
+	text := all[f.File]
+	if f.end > len(text) || text[f.start:f.end] != f.Call {
+		return planted.Fault{}, fmt.Errorf("%s changed after it was parsed", f.File)
 	}
-	nothing := "func(...any) error { return nil }(" + strings.Join(append([]string{s.callee}, s.args...), ", ") + ")"
-	all[s.File] = text[:s.start] + nothing + text[s.end:]
-	return all, nil
+	nothing := "func(...any) error { return nil }(" + strings.Join(append([]string{f.callee}, f.args...), ", ") + ")"
+	// A file may have the same call twice, so the edit quotes all text before it.
+	return planted.Fault{Name: f.name(), Edits: []planted.Edit{edit(f.File, text[:f.end], text[:f.start]+nothing)}}, nil
 }
 
 // Flush describes a flush site and the tests that must detect its removal.

@@ -78,10 +78,10 @@ func WriteCore(w io.Writer, list []CoreResult) (missed int, err error) {
 			by, seeds = string(first.By), fmt.Sprint(first.Seed)
 		}
 		simulation, trace, history := r.cell(Simulation), r.cell(Trace), r.cell(History)
-		if r.Unsimulated != "" {
+		if r.Missed != "" {
 			simulation, trace, history = "", "", ""
 		}
-		fmt.Fprintf(tw, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s", r.Name, r.Wrong, by, seeds, simulation, trace, history, r.cell(Tests))
+		fmt.Fprintf(tw, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s", r.Name, r.What, by, seeds, simulation, trace, history, r.cell(Tests))
 		if walked {
 			fmt.Fprint(tw, "\t"+r.cell(Walk))
 		}

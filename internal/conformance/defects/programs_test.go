@@ -18,71 +18,56 @@ import (
 )
 
 // publishedFaults are modelled on published bugs and warnings. They were listed before the simulation got its histories and rushes.
-var publishedFaults = []Defect{
-	{Name: "read-before-own-commit", Wrong: "a new leader serves a read before it has committed a record (Ongaro 2014, 6.4)", Edits: []Edit{
+var publishedFaults = []planted.Fault{
+	{Name: "read-before-own-commit", What: "a new leader serves a read before it has committed a record (Ongaro 2014, 6.4)", Edits: []planted.Edit{
 		in("reads.go", "r.nextRound() <= r.now && r.hw != UnknownOffset:", "r.nextRound() <= r.now:"),
 		in("reads.go", "\tr.assert(r.hw > r.lead.epochStart, \"started a read before a record of the epoch was committed\")\n", ""),
 		in("reads.go", "\t\trs.offset = r.hw\n", "\t\trs.offset = max(r.hw, r.highestHW)\n"),
 	}},
-	{Name: "leader-counts-unflushed", Wrong: "a leader counts its unflushed records (Ongaro 2014, 10.2.1)", Edits: []Edit{
+	{Name: "leader-counts-unflushed", What: "a leader counts its unflushed records (Ongaro 2014, 10.2.1)", Edits: []planted.Edit{
 		in("commit.go", "\thw := majorityOffset(l.scratch)\n", "\tif r.self >= 0 {\n\t\tl.scratch[r.self] = r.log.end\n\t}\n\thw := majorityOffset(l.scratch)\n"),
 	}},
-	{Name: "query-before-apply", Wrong: "a query does not wait for the machine (etcd issue 741)", Edits: []Edit{
-		{"impl/replicated/queries.go", "n.node.WaitApplied(ctx, offset))", "n.node.WaitApplied(ctx, min(offset, 0)))"},
+	{Name: "query-before-apply", What: "a query does not wait for the machine (etcd issue 741)", Edits: []planted.Edit{
+		edit("impl/replicated/queries.go", "n.node.WaitApplied(ctx, offset))", "n.node.WaitApplied(ctx, min(offset, 0)))"),
 	}},
-	{Name: "corrupt-as-torn", Wrong: "a complete but corrupt last batch is cut like a torn write (Alagappan et al. 2018)", Edits: []Edit{
-		{"impl/internal/lastrun/lastrun.go", "case tail.Whole:", "case false:"},
+	{Name: "corrupt-as-torn", What: "a complete but corrupt last batch is cut like a torn write (Alagappan et al. 2018)", Edits: []planted.Edit{
+		edit("impl/internal/lastrun/lastrun.go", "case tail.Whole:", "case false:"),
 	}},
-	{Name: "lost-vote-ignored", Wrong: "a node that has lost its vote starts without one (Alagappan et al. 2018)", Edits: []Edit{
-		{"impl/internal/lastrun/lastrun.go", "if r.isNew || r.Election != nil {", "if true {"},
+	{Name: "lost-vote-ignored", What: "a node that has lost its vote starts without one (Alagappan et al. 2018)", Edits: []planted.Edit{
+		edit("impl/internal/lastrun/lastrun.go", "if r.isNew || r.Election != nil {", "if true {"),
 	}},
-	{Name: "patch-too-short", Wrong: "a repair takes a log for whole that ends too early (Alagappan et al. 2018)", Edits: []Edit{
-		{"impl/recovery/repair.go", "if !candidate.contains(r.end) || ", "if len(candidate.batches) == 0 || "},
-		{"impl/recovery/repair.go", ".endingAt(r.end.end)", ""},
+	{Name: "patch-too-short", What: "a repair takes a log for whole that ends too early (Alagappan et al. 2018)", Edits: []planted.Edit{
+		edit("impl/recovery/repair.go", "if !candidate.contains(r.end) || ", "if len(candidate.batches) == 0 || "),
+		edit("impl/recovery/repair.go", ".endingAt(r.end.end)", ""),
 	}},
-	{Name: "bootstrap-twice", Wrong: "a later leader writes the bootstrap records again (KIP-1170)", Edits: []Edit{
+	{Name: "bootstrap-twice", What: "a later leader writes the bootstrap records again (KIP-1170)", Edits: []planted.Edit{
 		activation("\tif version > 0 {\n", "\tif version > 0 && open {\n"),
 	}},
-	{Name: "foreign-fetch", Wrong: "a Fetch of another cluster is served (KAFKA-10817)", Edits: []Edit{
-		{"impl/wire/request.go", "r := kmsg.NewFetchRequest()\n\tr.Version = version\n\tif err := r.ReadFrom(b); err != nil {\n\t\treturn 0, err\n\t}\n\tif c.foreignCluster(req, r.ClusterID) {",
-			"r := kmsg.NewFetchRequest()\n\tr.Version = version\n\tif err := r.ReadFrom(b); err != nil {\n\t\treturn 0, err\n\t}\n\tif c.foreignCluster(req, r.ClusterID) && false {"},
+	{Name: "foreign-fetch", What: "a Fetch of another cluster is served (KAFKA-10817)", Edits: []planted.Edit{
+		edit("impl/wire/request.go", "r := kmsg.NewFetchRequest()\n\tr.Version = version\n\tif err := r.ReadFrom(b); err != nil {\n\t\treturn 0, err\n\t}\n\tif c.foreignCluster(req, r.ClusterID) {",
+			"r := kmsg.NewFetchRequest()\n\tr.Version = version\n\tif err := r.ReadFrom(b); err != nil {\n\t\treturn 0, err\n\t}\n\tif c.foreignCluster(req, r.ClusterID) && false {"),
 	}},
-	{Name: "snapshot-merged", Wrong: "a controller adds a snapshot to its state, instead of replacing that (KIP-630)", Edits: []Edit{
-		{"impl/internal/controller/state.go", "\ts.image, s.log, s.last = m, log,",
-			"\tif s.image.Version() > 0 {\n\t\tfor record := range m.All() {\n\t\t\ts.image.Replay(record, r.ID().End-1)\n\t\t}\n\t\tm = s.image\n\t}\n" +
-				"\ts.image, s.log, s.last = m, log,"},
+	{Name: "snapshot-merged", What: "a controller adds a snapshot to its state, instead of replacing that (KIP-630)", Edits: []planted.Edit{
+		edit("impl/internal/controller/state.go", "\ts.image, s.log, s.last = m, log,",
+			"\tif s.image.Version() > 0 {\n\t\tfor record := range m.All() {\n\t\t\ts.image.Replay(record, r.ID().End-1)\n\t\t}\n\t\tm = s.image\n\t}\n"+
+				"\ts.image, s.log, s.last = m, log,"),
 	}},
-	{Name: "snapshot-without-sessions", Wrong: "a snapshot omits the clients' sessions (Ongaro 2014, 6.3)", Edits: []Edit{
-		{"impl/replicated/internal/session/snapshot.go", "for e := t.byUse.Front(); e != nil; e = e.Next() {\n\t\ts := e.Value.(*session)\n\t\tparts",
-			"for e := t.byUse.Front(); false; e = e.Next() {\n\t\ts := e.Value.(*session)\n\t\tparts"},
+	{Name: "snapshot-without-sessions", What: "a snapshot omits the clients' sessions (Ongaro 2014, 6.3)", Edits: []planted.Edit{
+		edit("impl/replicated/internal/session/snapshot.go", "for e := t.byUse.Front(); e != nil; e = e.Next() {\n\t\ts := e.Value.(*session)\n\t\tparts",
+			"for e := t.byUse.Front(); false; e = e.Next() {\n\t\ts := e.Value.(*session)\n\t\tparts"),
 	}},
-	{Name: "answer-before-commit", Wrong: "the controller answers before its records are committed (KIP-631)", Edits: []Edit{
-		{"impl/internal/controller/pipeline.go", "\t\tgo p.write(r)\n\t}\n\treturn x.done\n", "\t\tgo p.write(r)\n\t}\n\tearly := make(chan error, 1)\n\tearly <- nil\n\treturn early\n"},
+	{Name: "answer-before-commit", What: "the controller answers before its records are committed (KIP-631)", Edits: []planted.Edit{
+		edit("impl/internal/controller/pipeline.go", "\t\tgo p.write(r)\n\t}\n\treturn x.done\n", "\t\tgo p.write(r)\n\t}\n\tearly := make(chan error, 1)\n\tearly <- nil\n\treturn early\n"),
 	}},
-	{Name: "deposed-keeps-changes", Wrong: "a deposed controller keeps its uncommitted changes (KIP-631)", Edits: []Edit{
-		{"impl/internal/controller/pipeline.go", "\t\t\tr.failed = notWritten(err)\n",
-			"\t\t\tp.c.state.mu.Lock()\n\t\t\tfor _, batch := range merge(group) {\n\t\t\t\tfor _, b := range batch {\n\t\t\t\t\tp.c.state.replay(b, p.c.state.last)\n\t\t\t\t}\n\t\t\t}\n" +
-				"\t\t\tp.c.state.mu.Unlock()\n\t\t\tr.failed = notWritten(err)\n"},
+	{Name: "deposed-keeps-changes", What: "a deposed controller keeps its uncommitted changes (KIP-631)", Edits: []planted.Edit{
+		edit("impl/internal/controller/pipeline.go", "\t\t\tr.failed = notWritten(err)\n",
+			"\t\t\tp.c.state.mu.Lock()\n\t\t\tfor _, batch := range merge(group) {\n\t\t\t\tfor _, b := range batch {\n\t\t\t\t\tp.c.state.replay(b, p.c.state.last)\n\t\t\t\t}\n\t\t\t}\n"+
+				"\t\t\tp.c.state.mu.Unlock()\n\t\t\tr.failed = notWritten(err)\n"),
 	}},
 }
 
-// behindSwitches returns the files that contain some defects, each behind a switch.
-func behindSwitches(root string, list ...Defect) (overlay.Files, error) {
-	all := newSwitches(root)
-	for _, d := range list {
-		changed := overlay.Files{}
-		if err := apply(changed, root, d.allEdits()); err != nil {
-			return nil, err
-		}
-		if err := all.add(d.Name, changed); err != nil {
-			return nil, err
-		}
-	}
-	return all.sources(), nil
-}
-
-func withSwitches(t *testing.T, list []Defect) overlay.Files {
-	files, err := behindSwitches(root(t), list...)
+func withSwitches(t *testing.T, list []planted.Fault) overlay.Files {
+	files, err := planted.Switched(root(t), prepare(list...)...)
 	require.NoError(t, err)
 	return files
 }
@@ -101,7 +86,7 @@ func (s simulator) run(t *testing.T, defect string, damage bool, seed int) (fail
 		args = append(args, "-damage", "-ticks", "15000")
 	}
 	run := exec.Command(string(s), args...)
-	run.Env = append(os.Environ(), Switch+"="+defect)
+	run.Env = append(os.Environ(), planted.Switch+"="+defect)
 	output, err := run.CombinedOutput()
 	if err != nil {
 		require.Equal(t, 1, run.ProcessState.ExitCode(), "%s", output)
@@ -152,7 +137,7 @@ func TestPublishedFaults(t *testing.T) {
 			if d.Name == "corrupt-as-torn" {
 				t.Skip("missed, as docs/evidence.md says")
 			}
-			t.Errorf("no run fails, although %s", d.Wrong)
+			t.Errorf("no run fails, although %s", d.What)
 		})
 	}
 	require.LessOrEqual(t, len(missedByCheck), 5, "make check finds fewer than docs/evidence.md says, and misses %v", missedByCheck)

@@ -16,7 +16,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/quorate/quorate/internal/shared/overlay"
+	"github.com/quorate/quorate/internal/shared/planted"
 )
 
 // Options configures a run of the defects.
@@ -46,7 +46,7 @@ func (o Options) withDefaults() Options {
 }
 
 // use calls do with Options.Build, or with a temporary build.
-func (o Options) use(ctx context.Context, root string, flushes []FlushResult, list []Defect, do func(*Build, Options) error) error {
+func (o Options) use(ctx context.Context, root string, flushes []FlushResult, list []planted.Fault, do func(*Build, Options) error) error {
 	o = o.withDefaults()
 	if o.Build != nil {
 		return do(o.Build, o)
@@ -59,25 +59,11 @@ func (o Options) use(ctx context.Context, root string, flushes []FlushResult, li
 	return do(b, o)
 }
 
-const module = "github.com/quorate/quorate"
-
 // judge is the package whose tests run simulator seeds.
 const judge = "internal/conformance/defects/judge"
 
 // startsJudge is like judge, for the starts of kraftd.
 const startsJudge = "internal/simulation/programs"
-
-// Root returns the root directory of the module that contains the working directory.
-func Root() (string, error) {
-	if _, err := exec.LookPath("go"); err != nil {
-		return "", errors.New("cannot build the defects: the go command was not found")
-	}
-	out, err := exec.Command("go", "list", "-m", "-f", "{{.Dir}}", module).Output()
-	if err != nil {
-		return "", fmt.Errorf("not in a working copy of %s: %w", module, err)
-	}
-	return strings.TrimSpace(string(out)), nil
-}
 
 // Build is a build of the module that contains all defects. Each defect is behind a switch that a process reads at
 // startup.
@@ -88,33 +74,26 @@ type Build struct {
 
 // NewBuild builds the tests that may detect the defects: those of the affected packages and of package judge. The
 // caller must call Close.
-func NewBuild(ctx context.Context, root string, flushes []FlushResult, list []Defect, o Options) (_ *Build, err error) {
-	s, packages := newSwitches(root), map[string]bool{judge: true, walker: o.Walk}
+func NewBuild(ctx context.Context, root string, flushes []FlushResult, list []planted.Fault, o Options) (_ *Build, err error) {
+	faults, packages := prepare(list...), map[string]bool{judge: true, walker: o.Walk}
+	for _, d := range list {
+		packages[packageOf(&d)] = true
+		packages[startsJudge] = packages[startsJudge] || d.Subject == ofBootstrap
+	}
 	for i := range flushes {
 		f := &flushes[i]
-		changed, err := f.without(root)
-		if err == nil {
-			err = s.add(f.name(), changed)
-		}
+		omitted, err := f.omitted(root)
 		if err != nil {
 			return nil, err
 		}
+		faults = append(faults, omitted)
 		packages[path.Dir(f.File)] = packages[path.Dir(f.File)] || f.Tests != ""
 	}
-	for _, d := range list {
-		changed := overlay.Files{}
-		err := apply(changed, root, d.allEdits())
-		if err == nil {
-			err = s.add(d.Name, changed)
-		}
-		if err != nil {
-			return nil, err
-		}
-		packages[d.pkg()] = true
-		packages[startsJudge] = packages[startsJudge] || d.Bootstrap
+	all, err := planted.Switched(root, faults...)
+	if err != nil {
+		return nil, err
 	}
-	all := s.sources()
-	if err := apply(all, root, blind); err != nil {
+	if err := planted.Apply(all, root, blind); err != nil {
 		return nil, err
 	}
 	b := &Build{root: root}
@@ -175,7 +154,7 @@ func (m *mutant) run(ctx context.Context, pkg string, args ...string) (out strin
 	cmd := exec.CommandContext(ctx, filepath.Join(m.dir, path.Base(pkg)+".test"), args...)
 	cmd.Dir = filepath.Join(m.root, filepath.FromSlash(pkg))
 	cmd.Env = append([]string{"GOGC=400"}, os.Environ()...) // saves a third of the time; the environment can override it
-	cmd.Env = append(cmd.Env, Switch+"="+m.defect)
+	cmd.Env = append(cmd.Env, planted.Switch+"="+m.defect)
 	cmd.Env = append(cmd.Env, "TESTLEVEL=merge") // the quick level skips crash sweeps and most of the walk
 	cmd.WaitDelay = time.Second
 	text, err := cmd.CombinedOutput()
@@ -266,7 +245,7 @@ func (m *mutant) walk(ctx context.Context, r *Report) error {
 
 // CoreResult is the result for one defect of the core.
 type CoreResult struct {
-	*Defect
+	*planted.Fault
 	Report
 	// Error is the reason why the defect could not be tested.
 	Error error
@@ -285,12 +264,12 @@ func (r *Report) First() *Finding {
 }
 
 // RunCore tests defects of the core. If done is not nil, it is called after each defect.
-func RunCore(ctx context.Context, root string, list []Defect, o Options, done func(*CoreResult)) []CoreResult {
+func RunCore(ctx context.Context, root string, list []planted.Fault, o Options, done func(*CoreResult)) []CoreResult {
 	results := make([]CoreResult, len(list))
 	err := o.use(ctx, root, nil, list, func(b *Build, o Options) error {
 		each(o.Workers, len(list), func(i int) {
 			r := &results[i]
-			r.Defect = &list[i]
+			r.Fault = &list[i]
 			r.Error = b.with(r.Name, o, func(m *mutant) error { return r.run(ctx, m, o) })
 		}, func(i int) {
 			if done != nil {
@@ -301,16 +280,16 @@ func RunCore(ctx context.Context, root string, list []Defect, o Options, done fu
 	})
 	for i := range results {
 		if err != nil {
-			results[i] = CoreResult{Defect: &list[i], Error: err}
+			results[i] = CoreResult{Fault: &list[i], Error: err}
 		}
 	}
 	return results
 }
 
 func (r *CoreResult) run(ctx context.Context, m *mutant, o Options) error {
-	if r.Unsimulated == "" {
+	if r.Missed == "" {
 		test := replicaSeeds
-		if r.Bootstrap {
+		if r.Subject == ofBootstrap {
 			test = controllerSeeds
 		}
 		report, err := m.seeds(ctx, test, o.Seeds, o.More)
@@ -321,11 +300,11 @@ func (r *CoreResult) run(ctx context.Context, m *mutant, o Options) error {
 	}
 	// The tests of whole clusters take most of the time, so they run only if no other test fails.
 	const clusters = "^TestCluster"
-	err := m.test(ctx, &r.Report, r.pkg(), ".", "-test.skip", clusters)
+	err := m.test(ctx, &r.Report, packageOf(r.Fault), ".", "-test.skip", clusters)
 	if err == nil && r.By(Tests) == nil {
-		err = m.test(ctx, &r.Report, r.pkg(), clusters)
+		err = m.test(ctx, &r.Report, packageOf(r.Fault), clusters)
 	}
-	if err != nil || !o.Walk || r.pkg() != "impl/core" {
+	if err != nil || !o.Walk || packageOf(r.Fault) != "impl/core" {
 		return err
 	}
 	return m.walk(ctx, &r.Report)
@@ -379,7 +358,7 @@ func CleanTests(ctx context.Context, root string, o Options) (*Report, error) {
 		}
 	}
 	for _, d := range Core {
-		patterns[d.pkg()] = "."
+		patterns[packageOf(&d)] = "."
 	}
 	report := &Report{}
 	return report, o.use(ctx, root, nil, Core, func(b *Build, o Options) error {

@@ -2,7 +2,6 @@ package defects
 
 import (
 	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -40,13 +39,13 @@ func TestNoFaultIsStale(t *testing.T) {
 		return err == nil
 	}
 
-	for name, list := range map[string][]Defect{
+	for name, list := range map[string][]planted.Fault{
 		"Core": Core, "publishedFaults": publishedFaults, "subjectFaults": subjectFaults, "negatedRows": negatedRows,
 		"floorDefects": floorDefects, "walkFaults": walkFaults, "fileFaults": fileFaults,
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, d := range list {
-				changed, err := behindSwitches(root, d)
+				changed, err := planted.Switched(root, prepare(d)...)
 				if err == nil && name == "floorDefects" {
 					addFloorState(changed)
 				}
@@ -56,7 +55,7 @@ func TestNoFaultIsStale(t *testing.T) {
 	}
 	t.Run("blind", func(t *testing.T) {
 		changed := overlay.Files{}
-		check(t, "blind", changed, apply(changed, root, blind))
+		check(t, "blind", changed, planted.Apply(changed, root, blind))
 	})
 	t.Run("Flushes", func(t *testing.T) {
 		sites, err := Sites(root)
@@ -64,17 +63,16 @@ func TestNoFaultIsStale(t *testing.T) {
 		pairs, err := Match(sites)
 		require.NoError(t, err)
 		for _, p := range pairs {
-			changed, err := p.without(root)
+			omitted, err := p.omitted(root)
+			require.NoError(t, err)
+			changed, err := planted.Switched(root, omitted)
 			check(t, p.Key(), changed, err)
 		}
 	})
 	t.Run("published.Bugs", func(t *testing.T) {
-		earlier := overlay.Files{} // these bugs are built together, and one may use a field that an earlier one adds
 		for _, b := range published.Bugs {
-			changed := maps.Clone(earlier)
-			if check(t, b.ID, changed, b.Apply(changed, root)) {
-				earlier = changed
-			}
+			changed, err := published.Sources(root, b)
+			check(t, b.Name, changed, err)
 		}
 	})
 	for _, list := range storedLists(t, root) {

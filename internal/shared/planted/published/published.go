@@ -2,26 +2,15 @@
 package published
 
 import (
-	"fmt"
-	"path"
-	"strings"
-
 	"github.com/quorate/quorate/internal/shared/overlay"
+	"github.com/quorate/quorate/internal/shared/planted"
 )
 
-// Variable is the environment variable that selects the active bug in a program that is built from edited files.
-const Variable = "QUORATE_BUG"
-
-// Apply adds the bug to the files of the module at root, behind a switch.
-func (b Bug) Apply(files overlay.Files, root string) error {
-	isActive := fmt.Sprintf("(publishedBug == %q)", b.ID)
-	for _, e := range b.edits {
-		file := path.Join("spec", e.file)
-		if err := files.Replace(root, file, e.old, strings.ReplaceAll(e.new, "BUG", isActive)); err != nil {
-			return err
-		}
-		pkg := path.Dir(file)
-		files[pkg+"/published.go"] = fmt.Sprintf("package %s\nimport \"os\"\nvar publishedBug = os.Getenv(%q)\n", path.Base(pkg), Variable)
+// Sources returns the changed files of the module at root, with each of the bugs behind a switch.
+func Sources(root string, bugs ...planted.Fault) (overlay.Files, error) {
+	files, err := planted.Switched(root, bugs...)
+	if err != nil {
+		return nil, err
 	}
-	return nil
+	return files, planted.Apply(files, root, fields)
 }

@@ -1,6 +1,7 @@
-package defects
+package planted
 
 import (
+	"errors"
 	"fmt"
 	"go/ast"
 	"go/parser"
@@ -12,15 +13,27 @@ import (
 	"github.com/quorate/quorate/internal/shared/overlay"
 )
 
-// Switch is the environment variable that selects the defect of a process.
-const Switch = "QUORATE_DEFECT"
+// Switch is the environment variable that selects the fault of a process.
+const Switch = "QUORATE_FAULT"
 
-// switches holds sources that contain all defects, each behind a switch. A changed function gets one copy of its
-// body for each defect, and begins by testing the switches:
+// Switched returns sources that contain all faults, each behind a switch, so that one build serves them all. The faults
+// may change only the bodies of functions. A changed function gets one copy of its body for each fault, and begins by
+// testing the switches:
 //
 //	func majorityOffset(ends []int64) int64 {
-//		if defect2 { return func() int64 { … changed … }() }
+//		if fault2 { return func() int64 { … changed … }() }
 //		… original body …
+func Switched(root string, faults ...Fault) (overlay.Files, error) {
+	s := &switches{root: root, clean: overlay.Files{}, bodies: map[string]map[int]string{}, defined: map[string]string{}}
+	for _, f := range faults {
+		if err := s.add(f); err != nil {
+			return nil, fmt.Errorf("fault %s: %w", f.Name, err)
+		}
+	}
+	return s.sources(), nil
+}
+
+// switches collects the changed functions.
 type switches struct {
 	root    string
 	clean   overlay.Files
@@ -29,29 +42,28 @@ type switches struct {
 	defined map[string]string         // declarations of switches, by package directory
 }
 
-func newSwitches(root string) *switches {
-	return &switches{root: root, clean: overlay.Files{}, bodies: map[string]map[int]string{}, defined: map[string]string{}}
-}
-
-// add adds a defect, given as the changed files.
-func (s *switches) add(name string, changed overlay.Files) error {
-	if slices.Contains(s.names, name) {
-		return fmt.Errorf("defect %s is defined twice", name)
+func (s *switches) add(f Fault) error {
+	if slices.Contains(s.names, f.Name) {
+		return errors.New("it is defined twice")
+	}
+	changed, err := f.Apply(s.root)
+	if err != nil {
+		return err
 	}
 	number := len(s.names)
-	s.names = append(s.names, name)
+	s.names = append(s.names, f.Name)
 	for file, text := range changed {
 		if err := s.clean.Load(s.root, file); err != nil {
 			return err
 		}
-		if err := s.compare(name, number, file, text); err != nil {
-			return fmt.Errorf("defect %s: %w", name, err)
+		if err := s.compare(f.Name, number, file, text); err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
-// compare collects the functions of a file that a defect changes.
+// compare collects the functions of a file that a fault changes.
 func (s *switches) compare(name string, number int, file, changed string) error {
 	fset, clean := token.NewFileSet(), s.clean[file]
 	was, err := parser.ParseFile(fset, file, clean, parser.SkipObjectResolution)
@@ -64,7 +76,7 @@ func (s *switches) compare(name string, number int, file, changed string) error 
 	}
 	place := func(p token.Pos) int { return fset.Position(p).Offset }
 	if len(is.Decls) != len(was.Decls) {
-		return fmt.Errorf("%s: the defect changes code outside functions", file)
+		return fmt.Errorf("%s: the fault changes code outside functions", file)
 	}
 	if s.bodies[file] == nil {
 		s.bodies[file] = map[int]string{}
@@ -77,7 +89,7 @@ func (s *switches) compare(name string, number int, file, changed string) error 
 		from, ok := d.(*ast.FuncDecl)
 		to, also := is.Decls[i].(*ast.FuncDecl)
 		if !ok || !also || clean[place(from.Pos()):place(from.Body.Pos())] != changed[place(to.Pos()):place(to.Body.Pos())] {
-			return fmt.Errorf("%s: the defect changes more than the body of a function", file)
+			return fmt.Errorf("%s: the fault changes more than the body of a function", file)
 		}
 		differ = true
 		body := changed[place(to.Body.Pos()):place(to.Body.End())]
@@ -85,23 +97,23 @@ func (s *switches) compare(name string, number int, file, changed string) error 
 		if r := to.Type.Results; r != nil {
 			call = "return func() " + changed[place(r.Pos()):place(r.End())] + body + "()"
 		}
-		// Compiler errors in the body refer to a file named after the defect.
-		s.bodies[file][place(from.Body.Pos())] += fmt.Sprintf("\n//line %s:%d\nif defect%d { %s }", strings.ReplaceAll(name, ":", "-"), fset.Position(to.Body.Pos()).Line, number, call)
+		// Compiler errors in the body refer to a file named after the fault.
+		s.bodies[file][place(from.Body.Pos())] += fmt.Sprintf("\n//line %s:%d\nif fault%d { %s }", strings.ReplaceAll(name, ":", "-"), fset.Position(to.Body.Pos()).Line, number, call)
 	}
 	if !differ {
-		return fmt.Errorf("%s: the defect changes no function", file)
+		return fmt.Errorf("%s: the fault changes no function", file)
 	}
 	folder := path.Dir(file)
 	if s.defined[folder] == "" {
 		s.defined[folder] = "package " + was.Name.Name + "\n\nimport \"os\"\n\n"
 	}
-	if define := fmt.Sprintf("var defect%d = os.Getenv(%q) == %q\n", number, Switch, name); !strings.Contains(s.defined[folder], define) {
+	if define := fmt.Sprintf("var fault%d = os.Getenv(%q) == %q\n", number, Switch, name); !strings.Contains(s.defined[folder], define) {
 		s.defined[folder] += define
 	}
 	return nil
 }
 
-// sources returns the files with all defects compiled in.
+// sources returns the files with all faults compiled in.
 func (s *switches) sources() overlay.Files {
 	all := overlay.Files{}
 	for file, bodies := range s.bodies {
@@ -116,7 +128,7 @@ func (s *switches) sources() overlay.Files {
 		all[file] = b.String()
 	}
 	for folder, text := range s.defined {
-		all[folder+"/defects_switches.go"] = text
+		all[folder+"/planted_switches.go"] = text
 	}
 	return all
 }
