@@ -22,12 +22,11 @@ type Recorder struct {
 	mu   sync.Mutex
 	sink func(*setup.Event) error // guarded by mu; nil after an error
 	at   func() (inc int32, events int64)
-	end  func() error
 }
 
 // New returns a recorder that calls sink with one event at a time.
 func New(sink func(*setup.Event) error) *Recorder {
-	return &Recorder{sink: sink, end: func() error { return nil }}
+	return &Recorder{sink: sink}
 }
 
 // Watch stamps later events with the replica's incarnation and event count, which it gets by calling at.
@@ -57,17 +56,6 @@ func (r *Recorder) Record(e setup.Event) {
 		slog.Error("cannot write the bootstrap and cluster id trace; tracing has stopped", "error", err)
 		r.sink = nil
 	}
-}
-
-// Close ends recording.
-func (r *Recorder) Close() error {
-	if r == nil {
-		return nil
-	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.sink = nil
-	return r.end()
 }
 
 // MetaOf converts meta.properties for an event.

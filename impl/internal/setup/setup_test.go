@@ -118,7 +118,6 @@ func TestRecorderFails(t *testing.T) {
 	var none *setup.Recorder
 	none.Record(event.Event{})
 	none.Watch(nil)
-	require.NoError(t, none.Close())
 	require.Equal(t, fs.FS(fs.OS{}), none.FS(fs.OS{}, nil, true))
 }
 

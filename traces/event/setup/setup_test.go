@@ -207,7 +207,7 @@ func TestFile(t *testing.T) {
 	name := filepath.Join(t.TempDir(), FileName(7))
 	write := func(process int32, n int) {
 		t.Helper()
-		w, err := Append(name, 7)
+		w, err := appendTo(name, 7)
 		require.NoError(t, err)
 		for i := range n {
 			e := Event{Concern: Bootstrap, Action: "Claim"}
@@ -248,7 +248,7 @@ func TestFile(t *testing.T) {
 	got, err = read()
 	require.ErrorIs(t, err, io.EOF, "a crash")
 	require.Equal(t, want, got)
-	_, err = Append(name, 8)
+	_, err = appendTo(name, 8)
 	require.ErrorContains(t, err, "belongs to node 7, not to node 8")
 	for text, says := range map[string]string{
 		"x": "invalid character",
