@@ -10,41 +10,22 @@ import (
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/internal/shared/overlay"
+	"github.com/quorate/quorate/internal/shared/planted"
 )
 
-// stepsFile is the file through which all modules except KRaft emit their steps. The edited program patches it to
-// pass each state to on.Beside first. The comparison ignores steps without effect and the numbering of arguments.
+// stepsFile is the file through which a module passes its specification to the checker. The edited program patches it to
+// pass the specification through on.Watch.
 const stepsFile = "checker/module/subject.go"
-
-var watch = [][2]string{
-	{"import (", "import (\n\"github.com/quorate/quorate/bench/edits/on\""},
-	{"func Stepped[S any](s Spec[S]) Subject {", "func Stepped[S any](s Spec[S]) Subject { on.Spec = s"},
-	{"\tl.Spec.Next(s,", `	if on.Beside != nil {
-		on.Beside(l.Spec, func(spec any) (list []any) {
-			type taken struct {
-				process           int
-				action            contract.ActionID
-				next              S
-				violated, reached contract.Props
-			}
-			was := *s
-			spec.(Spec[S]).Next(&was, func(t Step[S]) {
-				if any(*t.Next) != any(*s) || t.Violated|t.Reached != 0 {
-					list = append(list, taken{t.Process, t.Instance.Action, *t.Next, t.Violated, t.Reached})
-				}
-			}, func(b contract.Bound) { list = append(list, b) })
-			return append(list, spec.(Spec[S]).Check(&was))
-		})
-	}
-	l.Spec.Next(s,`},
-}
 
 // addStepHook inserts the step hook into stepsFile.
 func addStepHook(files overlay.Files, root string) error {
-	for _, w := range watch {
-		if err := files.Replace(root, stepsFile, w[0], w[1]); err != nil {
-			return fmt.Errorf("cannot add the step hook: %w", err)
-		}
+	const plain = "func Plain[S any](s checker.Spec[S]) Subject {"
+	err := planted.Apply(files, root, []planted.Edit{
+		{File: stepsFile, Old: "import (", New: "import (\n\"github.com/quorate/quorate/bench/edits/on\""},
+		{File: stepsFile, Old: plain, New: plain + " s = on.Watch(s)"},
+	})
+	if err != nil {
+		return fmt.Errorf("cannot add the step hook: %w", err)
 	}
 	return nil
 }
@@ -56,7 +37,8 @@ const oneIn = 10
 // after+1 to last change a step.
 func steps(model *module.Model, after, last int) (*reach, error) {
 	called := map[int]bool{}
-	on.Met = called
+	on.Met, on.Watching = called, true
+	defer func() { on.Watching = false }()
 	run, err := model.New(module.Variant{})
 	if err != nil {
 		return nil, err

@@ -29,20 +29,25 @@ func (*lampSpec) Info() *checker.Info {
 
 var properties = []checker.Property{{Name: "Lit", Kind: checker.Sometimes}}
 
-func (*lampSpec) Init(yield func(*lampState)) { yield(&lampState{}) }
+func (*lampSpec) Init(out *checker.Sink[lampState]) {
+	*out.Slot() = lampState{}
+	out.Commit(-1, checker.Instance{}, 0, 0)
+}
 
-func (l *lampSpec) Next(s *lampState, yield func(module.Step[lampState]), _ func(contract.Bound)) {
+func (l *lampSpec) Next(s *lampState, out *checker.Sink[lampState]) {
+	*out.Slot() = lampState{On: 1 - s.On}
 	if s.On == 0 {
-		yield(module.Step[lampState]{Next: &lampState{On: 1}, Reached: 1})
+		out.Commit(0, checker.Instance{}, 0, 1)
 	} else if !l.sticks {
-		yield(module.Step[lampState]{Instance: checker.Instance{Action: 1}, Next: &lampState{}})
+		out.Commit(0, checker.Instance{Action: 1}, 0, 0)
 	}
 }
 
-func (*lampSpec) Check(*lampState) checker.Props      { return 0 }
-func (*lampSpec) Describe(*lampState) []checker.Field { return nil }
-func (*lampSpec) Env(*lampState) map[string]any       { return nil }
-func (*lampSpec) Atoms(s *lampState) contract.Atoms   { return contract.Atoms(1 - s.On) }
+func (*lampSpec) Check(*lampState) (_, _ checker.Props) { return 0, 0 }
+func (*lampSpec) Liveness() *contract.Liveness          { return nil }
+func (*lampSpec) Describe(*lampState) []checker.Field   { return nil }
+func (*lampSpec) Env(*lampState) map[string]any         { return nil }
+func (*lampSpec) Atoms(s *lampState) contract.Atoms     { return contract.Atoms(1 - s.On) }
 
 func lampModule() *module.Module {
 	return module.Of(&module.Listing[struct{}, lampSpec]{
@@ -61,7 +66,7 @@ func lampModule() *module.Module {
 			},
 			Mutations: []module.LiveMutation{{ID: "sticks", Property: "DarkAgain", Stem: 1}},
 		}},
-		New: func(_ *struct{}, l *lampSpec, _ module.Drop) module.Subject { return module.Stepped[lampState](l) },
+		New: func(_ *struct{}, l *lampSpec, _ module.Drop) module.Subject { return module.Plain[lampState](l) },
 	})
 }
 

@@ -121,44 +121,6 @@ func Switch[M any](name string, at func(*M) *bool) Constant[M] {
 	}}
 }
 
-// Spec is a transition system over states of type S. It is like [checker.Spec], but passes steps to a function
-// instead of a sink.
-type Spec[S any] interface {
-	Info() *contract.Info
-	// Init calls yield with each initial state.
-	Init(yield func(s *S))
-	// Next calls yield with every step from s, and bounded with each bound that disabled a step. yield must not
-	// retain the step's state.
-	Next(s *S, yield func(Step[S]), bounded func(contract.Bound))
-	// Check returns the invariants that s violates.
-	Check(s *S) contract.Props
-	Describe(s *S) []contract.Field
-	// Env returns the names that a predicate of find may use.
-	Env(s *S) map[string]any
-}
-
-// Step is a step of a process, -1 for the environment.
-type Step[S any] struct {
-	Process           int
-	Instance          contract.Instance
-	Next              *S
-	Violated, Reached contract.Props
-	// MoreViolated and MoreReached have the properties after the first 64. For such invariants, the specification
-	// must be a [contract.MoreChecker].
-	MoreViolated, MoreReached contract.MoreProps
-}
-
-// Narrator is implemented by a Spec that can describe a step of a process in one plain line.
-type Narrator[S any] interface {
-	Narrate(old, now *S, process int, step contract.Instance) string
-}
-
-// Judge is a Spec with state predicates for liveness, bit i for Liveness.Atoms[i].
-type Judge[S any] interface {
-	Spec[S]
-	Atoms(s *S) contract.Atoms
-}
-
 // Steps returns the set of steps of the given actions.
 func Steps[A ~uint8](actions ...A) contract.StepSet {
 	var s contract.StepSet

@@ -47,10 +47,10 @@ func (m *Module) LiveModels() (list []Live) {
 			continue
 		}
 		s, err := model.made(Variant{})
-		if err == nil && !s.ownLiveness {
+		if err == nil && s.live == nil {
 			break // all models have the same type
 		}
-		if err == nil && model.Unsafe == "" {
+		if err == nil && s.ownLiveness && model.Unsafe == "" {
 			list = append(list, Live{Name: model.Name, Why: model.Why, Model: model.Name})
 		}
 	}

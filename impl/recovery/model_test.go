@@ -9,8 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/quorate/quorate/checker/contract"
-	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/internal/shared/testlevel"
 	spec "github.com/quorate/quorate/spec/designs/recovery"
 )
@@ -20,15 +19,15 @@ func survivors(m *spec.Model, most int) (all [][]spec.Node) {
 	model := spec.New(m, new(spec.Rules))
 	var queue []spec.State
 	seen, listed := map[spec.State]bool{}, map[[4]spec.Node]bool{}
-	add := func(s *spec.State) {
-		if !seen[*s] && s.Result.End == 0 {
+	add := checker.Collect(func(step checker.Successor[spec.State]) {
+		if s := step.State; !seen[*s] && s.Result.End == 0 {
 			seen[*s], queue = true, append(queue, *s)
 		}
-	}
+	})
 	model.Init(add)
 	for i := 0; i < len(queue); i++ {
 		s := queue[i]
-		model.Next(&s, func(step module.Step[spec.State]) { add(step.Next) }, func(contract.Bound) {})
+		model.Next(&s, add)
 		for set := uint(1); set < 1<<len(s.Nodes); set++ {
 			var copies []spec.Node
 			for k, n := range s.Nodes {

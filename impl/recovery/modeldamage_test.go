@@ -7,8 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/contract"
-	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/log"
 	spec "github.com/quorate/quorate/spec/designs/recovery"
@@ -34,20 +34,23 @@ func repairsOfTheModel(rules *spec.Rules) map[damagedPair][]string {
 			seen[*s], queue = true, append(queue, *s)
 		}
 	}
-	model.Init(add)
+	var pair damagedPair // of the state that is being expanded
+	var isAsDamaged bool
+	out := checker.Collect(func(step checker.Successor[spec.DamageState]) {
+		if step.Instance.Action != repair {
+			add(step.State)
+		} else if step.Instance.Args&allCopies == copiesOfAAndB && isAsDamaged {
+			allowed[pair] = append(allowed[pair], resultOf(step.State))
+		}
+	})
+	model.Init(out)
 	for i := 0; i < len(queue); i++ {
 		s := queue[i]
 		own, damage := s.Nodes[0], s.Damage[0]
-		isAsDamaged := own.Log.End == damage.Hole && (damage.Bound.End != spec.Beyond || damage.Bound.Epoch == own.Epoch)
+		isAsDamaged = own.Log.End == damage.Hole && (damage.Bound.End != spec.Beyond || damage.Bound.Epoch == own.Epoch)
 		own.Log = damage.Had
-		pair := damagedPair{onDisk(own), onDisk(s.Nodes[1]), damage.Hole, damage.Bound.End != spec.Beyond, own.Phase == spec.Up}
-		model.Next(&s, func(step module.Step[spec.DamageState]) {
-			if step.Instance.Action != repair {
-				add(step.Next)
-			} else if step.Instance.Args&allCopies == copiesOfAAndB && isAsDamaged {
-				allowed[pair] = append(allowed[pair], resultOf(step.Next))
-			}
-		}, func(contract.Bound) {})
+		pair = damagedPair{onDisk(own), onDisk(s.Nodes[1]), damage.Hole, damage.Bound.End != spec.Beyond, own.Phase == spec.Up}
+		model.Next(&s, out)
 	}
 	return allowed
 }

@@ -9,8 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/quorate/quorate/checker/contract"
-	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/impl/replicated/internal/session"
 	spec "github.com/quorate/quorate/spec/designs/sessions"
 )
@@ -203,15 +202,15 @@ func driveWalk(t *testing.T, rules spec.Rules, seed uint64, taken map[string]int
 	var path []string
 	for range 40 {
 		next, action, choices := s, "", 0
-		model.Next(&s, func(step module.Step[spec.State]) {
+		model.Next(&s, checker.Collect(func(step checker.Successor[spec.State]) {
 			name := model.Info().Actions[step.Instance.Action]
 			if (name == "Abandon" || name == "Install") && random.IntN(4) > 0 {
 				return
 			}
 			if choices++; random.IntN(choices) == 0 {
-				next, action = *step.Next, name
+				next, action = *step.State, name
 			}
-		}, func(contract.Bound) {})
+		}))
 		if choices == 0 {
 			break
 		}

@@ -57,15 +57,15 @@ var table = []row{
 	{"spec/kraft", []string{"spec/internal/former", "checker/contract", "checker/module"}, "spec and impl are two independent writings of the protocol, and meet only in traces and in tests"},
 	{"spec/kraft/models", []string{"spec/kraft", "checker/contract", "checker/module"}, "models and bugs are of the protocol, which knows none of them"},
 	{"spec/kraft/live", []string{"spec/kraft", "spec/kraft/models", "checker/contract", "checker/module"}, "same as the models"},
-	{"spec/bootstrap", []string{"spec/internal/former", "checker/module", "checker/contract"}, "a concern over an abstract log, which knows nothing of the real one"},
-	{"spec/clusterid", []string{"spec/internal/former", "checker/module", "checker/contract"}, "a concern over an abstract log, which knows nothing of the real one"},
+	{"spec/bootstrap", []string{"spec/internal/former", "checker", "checker/module", "checker/contract"}, "a concern over an abstract log, which knows nothing of the real one"},
+	{"spec/clusterid", []string{"spec/internal/former", "checker", "checker/module", "checker/contract"}, "a concern over an abstract log, which knows nothing of the real one"},
 	{"spec/composed", []string{"spec/kraft", "spec/kraft/models", "spec/bootstrap", "spec/clusterid", "checker/module", "checker/contract"}, "the two concerns on the real log, which is theirs to use and not to change"},
-	{"spec/designs/creation", []string{"checker/module", "checker/contract"}, "it ends where a log begins"},
-	{"spec/kafkasql", []string{"spec/internal/former", "checker/module", "checker/contract"}, "a system of its own: its journal is a log that does not fail"},
-	{"spec/designs/kafkasqlc", []string{"spec/internal/former", "checker/module", "checker/contract"}, "another protocol than those of spec/kafkasql, with a state of its own"},
-	{"spec/designs/leadership", []string{"spec/internal/former", "checker/module", "checker/contract"}, "same as spec/kafkasql; its metadata log is abstract"},
-	{"spec/designs/recovery", []string{"spec/internal/former", "checker/module", "checker/contract"}, "its elections and fetches are single steps, so it needs none of spec/kraft"},
-	{"spec/designs/sessions", []string{"spec/internal/former", "checker/module", "checker/contract"}, "its log is abstract"},
+	{"spec/designs/creation", []string{"checker", "checker/module", "checker/contract"}, "it ends where a log begins"},
+	{"spec/kafkasql", []string{"spec/internal/former", "checker", "checker/module", "checker/contract"}, "a system of its own: its journal is a log that does not fail"},
+	{"spec/designs/kafkasqlc", []string{"spec/internal/former", "checker", "checker/module", "checker/contract"}, "another protocol than those of spec/kafkasql, with a state of its own"},
+	{"spec/designs/leadership", []string{"spec/internal/former", "checker", "checker/module", "checker/contract"}, "same as spec/kafkasql; its metadata log is abstract"},
+	{"spec/designs/recovery", []string{"spec/internal/former", "checker", "checker/module", "checker/contract"}, "its elections and fetches are single steps, so it needs none of spec/kraft"},
+	{"spec/designs/sessions", []string{"spec/internal/former", "checker", "checker/module", "checker/contract"}, "its log is abstract"},
 	{"spec/designs/users", []string{"spec/kraft", "spec/kraft/live", "checker/module", "checker/contract"}, "it runs the replica unchanged, with its users around it"},
 	{"spec/timers", []string{"spec/kraft", "checker/module", "checker/contract"}, "it runs the replica unchanged, with clocks around it"},
 	{"spec/audit", []string{"spec/...", "internal/proof/composedproof", "internal/proof/kraftproof", "checker/..."}, "it checks the specification, so it belongs to the specification's side"},
@@ -105,7 +105,7 @@ var table = []row{
 	{"internal/simulation/interrupt", []string{"impl/fs", "internal/shared/testlevel"}, "it fails the file operations of a step, and knows no program"},
 	{"internal/simulation/simcluster", []string{"impl/...", "kafka/...", "internal/shared/...", "internal/simulation/simhost", "internal/simulation/simcluster", "internal/simulation/exchange", "checker/linear", "traces/history"}, "it runs the shipped programs, and leaves the specification's checks to its caller"},
 	{"internal/simulation/simcluster/volumes", []string{"impl/...", "internal/simulation/simhost", "internal/simulation/simcluster/..."}, "a schedule for the drivers of both programs"},
-	{"internal/simulation/starts", []string{"impl/...", "internal/shared/...", "internal/simulation/simhost", "internal/simulation/simcluster/...", "checker/contract", "checker/module", "spec/bootstrap", "spec/clusterid"}, "it leads kraftd into the models' states, and leaves its recordings to the caller"},
+	{"internal/simulation/starts", []string{"impl/...", "internal/shared/...", "internal/simulation/simhost", "internal/simulation/simcluster/...", "checker", "spec/bootstrap", "spec/clusterid"}, "it leads kraftd into the models' states, and leaves its recordings to the caller"},
 	{"internal/simulation/outages", []string{"impl/...", "internal/shared/...", "internal/simulation/simhost", "internal/simulation/simcluster/..."}, "it measures the shipped programs as their clients do, and needs no specification"},
 	{"internal/simulation/exchange", nil, "data that the simulation collects and its judge reads"},
 	{"internal/simulation/decisions", []string{"spec/designs/leadership", "kafka/records", "internal/simulation/exchange"}, "it judges the controller by the specification, and shares no code with it"},
@@ -196,7 +196,7 @@ var pure = []struct {
 	// whole lists project packages that they may use without restriction.
 	whole []string
 }{
-	{"spec", "checker/contract", "checker/contract", []string{"spec/audit/...", "spec/internal/...", "spec/quorate/..."}, []string{"checker/module", "spec/internal/former"}}, // audit runs the checker, and spec cannot import it
+	{"spec", "checker/contract", "checker/contract", []string{"spec/audit/...", "spec/internal/...", "spec/quorate/..."}, []string{"checker", "checker/module", "spec/internal/former"}}, // audit runs the checker, and spec cannot import it
 	{"checker/module", "checker", "checker/contract", nil, []string{"checker", "checker/contract", "checker/liveness", "checker/report"}},                                     // it describes how to run a specification, but runs none
 	{"impl/core", "traces/event", "traces/event/event.go", nil, nil},
 }
@@ -286,6 +286,24 @@ func TestPurity(t *testing.T) {
 				return true
 			})
 		}
+	}
+}
+
+// TestSpecificationsRunNoSearch checks that the pure packages of spec use package checker only to pass on their steps.
+func TestSpecificationsRunNoSearch(t *testing.T) {
+	t.Chdir(root)
+	may := []string{"Spec", "Sink", "Sentences", "Collect", "Successor"}
+	spec := pure[0]
+	for _, f := range sources(t, spec.folder, parser.SkipObjectResolution) {
+		if covers(spec.but, f.pkg) {
+			continue
+		}
+		ast.Inspect(f.file, func(n ast.Node) bool {
+			if n, ok := n.(*ast.SelectorExpr); ok && types.ExprString(n.X) == f.localName("checker") && !slices.Contains(may, n.Sel.Name) {
+				t.Errorf("%s uses checker.%s: a specification may use only %v of that package", f.at(n), n.Sel.Name, may)
+			}
+			return true
+		})
 	}
 }
 

@@ -51,7 +51,7 @@ func metaText(run Run) string {
 	return fmt.Sprintf("of run %d", run)
 }
 
-// Describe implements module.Spec.
+// Describe implements checker.Spec.
 func (m *machine) Describe(s *State) []contract.Field {
 	var fields contract.Fields
 	for i := range m.model.Controllers {
@@ -101,7 +101,7 @@ type ControllerView struct {
 	Open    bool   `expr:"open"`
 }
 
-// Env implements module.Spec.
+// Env implements contract.Environment.
 func (m *machine) Env(s *State) map[string]any {
 	var list []ControllerView
 	for i := range m.model.Controllers {

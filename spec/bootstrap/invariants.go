@@ -30,7 +30,7 @@ func CaseOf(legacy Content, zero ZeroFile) Content {
 }
 
 // Check returns the invariants that a state violates.
-func (m *machine) Check(s *State) (bad contract.Props) {
+func (m *machine) Check(s *State) (bad, reached contract.Props) {
 	all := EffectOf(&s.Committed, s.HighWatermark)
 	inEffect := all.Stable()
 	bad |= OneBootstrap.If(all.Bootstraps > 1)
@@ -41,7 +41,7 @@ func (m *machine) Check(s *State) (bad contract.Props) {
 		c := &s.C[i]
 		bad |= m.checkFiles(c, inEffect) | m.checkLog(s, c) | m.checkProcess(s, c, inEffect)
 	}
-	return bad
+	return bad, 0
 }
 
 // checkFiles returns the guarantees that a controller's files violate. inEffect is the committed bootstrap.

@@ -27,6 +27,6 @@ var listing = module.Listing[Model, Rules]{
 		module.Switch("lazy-standbys", func(m *Model) *bool { return &m.LazyStandbys }),
 	},
 	New: func(m *Model, r *Rules, d module.Drop) module.Subject {
-		return module.Stepped[State](newMachine(m, r, d))
+		return module.Plain[State](newMachine(m, r, d))
 	},
 }

@@ -17,7 +17,10 @@ const (
 
 var atomNames = []string{"bootstrapped", "served", "usable", "led"}
 
-// Atoms implements module.Judge.
+// Liveness implements liveness.Spec. It returns nil, since each of [Lives] has its own.
+func (m *machine) Liveness() *contract.Liveness { return nil }
+
+// Atoms implements liveness.Spec.
 func (m *machine) Atoms(s *State) (set contract.Atoms) {
 	took := EffectOf(&s.Committed, s.HighWatermark)
 	if stable := took.Stable(); stable.Version != NoContent && stable.Version == stable.Rest {

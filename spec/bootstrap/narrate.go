@@ -8,8 +8,8 @@ import (
 
 // This file has the sentences of counterexamples.
 
-// Narrate implements module.Narrator.
-func (m *machine) Narrate(s, t *State, i int, step contract.Instance) string {
+// sentence describes a step from s to t.
+func (m *machine) sentence(s, t *State, i int, step contract.Instance) string {
 	old, now, peer := &s.C[i], &t.C[i], name(int(step.Args))
 	var text string
 	switch a := Action(step.Action); a {

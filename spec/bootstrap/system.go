@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/spec/internal/former"
@@ -76,6 +77,7 @@ var boundNames = []string{"epochs", "who may stand", "log length", "crashes", "o
 // machine implements the actions of a model under a set of rules.
 type machine struct {
 	Ctx
+	checker.Sentences[State]
 	model *Model
 	info  *contract.Info
 }
@@ -83,6 +85,7 @@ type machine struct {
 // newMachine returns the machine for model m with rules r, omitting the guard that d names.
 func newMachine(m *Model, r *Rules, d module.Drop) *machine {
 	x := &machine{Ctx: Ctx{Rules: r, Transactions: m.Transactions, Dynamic: m.Dynamic, Drop: d}, model: m}
+	x.Sentence = x.sentence
 	x.info = &contract.Info{
 		Name: m.Name, Actions: actionNames, Properties: Properties, Bounds: boundNames, Former: former.Checkpoints(),
 		RuledOut:   m.ruledOut() | unknownOfKafka.If(r.kafka != nil),
@@ -142,11 +145,11 @@ func lost(way int) string {
 	return strings.Join(slices.DeleteFunc(what, func(s string) bool { return s == "" }), " and ") + " lost"
 }
 
-// Info implements module.Spec.
+// Info implements checker.Spec.
 func (m *machine) Info() *contract.Info { return m.info }
 
-// Init implements module.Spec.
-func (m *machine) Init(yield func(*State)) {
+// Init implements checker.Spec.
+func (m *machine) Init(out *checker.Sink[State]) {
 	for _, files := range m.model.Files {
 		var s State
 		for i := range m.model.Controllers {
@@ -159,17 +162,19 @@ func (m *machine) Init(yield func(*State)) {
 			}
 			c.Old = flagOf(m.model.OldSoftware)
 		}
-		yield(&s)
+		*out.Slot() = s
+		out.Commit(-1, contract.Instance{}, 0, 0)
 	}
 }
 
-// Next implements module.Spec.
-func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(contract.Bound)) {
+// Next implements checker.Spec.
+func (m *machine) Next(s *State, out *checker.Sink[State]) {
 	n := m.model.Controllers
 	var t State
 	give := func(i int, a Action, args int) {
 		violated, reached := m.checkStep(a, args, i, s, &t)
-		yield(module.Step[State]{Process: i, Instance: contract.Instance{Action: contract.ActionID(a), Args: uint32(args)}, Next: &t, Violated: violated, Reached: reached})
+		*out.Slot() = t
+		out.Commit(i, contract.Instance{Action: contract.ActionID(a), Args: uint32(args)}, violated, reached)
 	}
 	// by emits a step of one controller.
 	by := func(i int, a Action, args int, step func(c *Controller) bool) bool {
@@ -192,7 +197,7 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 			return
 		}
 		if *used == limit {
-			bounded(b)
+			out.Bounded(b)
 		} else {
 			*used++
 			give(i, a, args)
@@ -204,7 +209,7 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 		c := &s.C[i]
 		if m.model.Runs > 0 {
 			if !by(i, BeginFormat, 0, func(c *Controller) bool { return m.BeginFormat(c, m.model.Runs) }) && c.FormatRun == m.model.Runs && c.Meta == noRun {
-				bounded(boundRuns)
+				out.Bounded(boundRuns)
 			}
 			t.C[i] = *c
 			if step, ok := m.FormatStep(&t.C[i]); ok {
@@ -228,7 +233,7 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 			by(i, AppendChunk, 0, m.AppendChunk)
 			budget(i, AppendOrdinary, 0, &t.Others, m.model.Others, boundOthers, m.AppendOrdinary)
 		case c.Leading == Yes && (c.lastEpoch() != c.Epoch || c.Phase == Writing):
-			bounded(boundLog)
+			out.Bounded(boundLog)
 		}
 		if !m.model.LazyStandbys || c.Leading == Yes && m.model.Snapshots > 0 {
 			by(i, Replay, 0, func(c *Controller) bool { return m.Replay(c, known) })
@@ -255,7 +260,7 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 			if (i == j) == (n > 1) {
 				continue
 			}
-			m.stands(s, &t, i, j, give, bounded)
+			m.stands(s, &t, i, j, give, out)
 			l := &s.C[j]
 			by(i, Truncate, j, func(c *Controller) bool { return m.truncate(c, l) })
 			if !full {
@@ -268,16 +273,16 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 }
 
 // stands emits an election step if the model's bounds allow it.
-func (m *machine) stands(s, t *State, i, j int, give func(int, Action, int), bounded func(contract.Bound)) {
+func (m *machine) stands(s, t *State, i, j int, give func(int, Action, int), out *checker.Sink[State]) {
 	if !m.elect(t, i, j) {
 		return
 	}
 	epoch := t.C[i].Epoch
 	switch {
 	case int(epoch) > m.model.Epochs:
-		bounded(boundEpochs)
+		out.Bounded(boundEpochs)
 	case !m.model.mayStand(i, epoch):
-		bounded(boundStand)
+		out.Bounded(boundStand)
 	default:
 		give(i, Elect, j)
 	}
@@ -285,4 +290,4 @@ func (m *machine) stands(s, t *State, i, j int, give func(int, Action, int), bou
 }
 
 // Spec returns the model under the unchanged rules, for programs that visit its states.
-func (m *Model) Spec() module.Spec[State] { return newMachine(m, CleanRules(), module.Drop{}) }
+func (m *Model) Spec() checker.Spec[State] { return newMachine(m, CleanRules(), module.Drop{}) }

@@ -33,7 +33,7 @@ func (m Meta) text() string {
 	return fmt.Sprintf("%s(%s, dir %d)", formNames[m.Form], m.ID, m.Dir)
 }
 
-// Describe implements module.Spec.
+// Describe implements checker.Spec.
 func (m *machine) Describe(s *State) []contract.Field {
 	var fields contract.Fields
 	for i := range m.model.Nodes {
@@ -103,7 +103,7 @@ type ClusterView struct {
 	HW    int    `expr:"hw"`
 }
 
-// Env implements module.Spec.
+// Env implements contract.Environment.
 func (m *machine) Env(s *State) map[string]any {
 	var nodes []NodeView
 	for i := range m.model.Nodes {

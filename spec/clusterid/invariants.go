@@ -41,7 +41,7 @@ func startTable(n *Node, r2 bool, r *Rules) (fatal bool, id ID) {
 }
 
 // Check returns the invariants that a state violates.
-func (m *machine) Check(s *State) (bad contract.Props) {
+func (m *machine) Check(s *State) (bad, reached contract.Props) {
 	for k := range m.model.clusters() {
 		bad |= m.checkCluster(&s.K[k], k)
 	}
@@ -55,7 +55,7 @@ func (m *machine) Check(s *State) (bad contract.Props) {
 			}
 		}
 	}
-	return bad
+	return bad, 0
 }
 
 // checkCluster returns the invariants that the log of cluster k violates.

@@ -28,6 +28,6 @@ var listing = module.Listing[Model, Rules]{
 		module.Switch("formats", func(m *Model) *bool { return &m.Formats }),
 	},
 	New: func(m *Model, r *Rules, d module.Drop) module.Subject {
-		return module.Stepped[State](newMachine(m, r, d))
+		return module.Plain[State](newMachine(m, r, d))
 	},
 }

@@ -19,7 +19,10 @@ const (
 
 var atomNames = []string{"known", "unknown", "out", "away", "intact", "replaced"}
 
-// Atoms implements module.Judge.
+// Liveness implements liveness.Spec. It returns nil, since each of [Lives] has its own.
+func (m *machine) Liveness() *contract.Liveness { return nil }
+
+// Atoms implements liveness.Spec.
 func (m *machine) Atoms(s *State) (set contract.Atoms) {
 	n := &s.N[0]
 	switch n.Stage {

@@ -10,8 +10,8 @@ import (
 
 var directoryNames = [MaxDirs]string{metadataDir: "metadata directory", dataDir: "data directory"}
 
-// Narrate implements module.Narrator.
-func (m *machine) Narrate(s, t *State, p int, step contract.Instance) string {
+// sentence describes a step from s to t.
+func (m *machine) sentence(s, t *State, p int, step contract.Instance) string {
 	a, arg := Action(step.Action), int(step.Args)
 	if k := p - m.model.Nodes; k >= 0 {
 		return "cluster " + clusterName(k) + " " + clusterSentence(a, &t.K[k], k)

@@ -3,6 +3,7 @@ package clusterid
 import (
 	"fmt"
 
+	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/spec/internal/former"
@@ -69,6 +70,7 @@ var boundNames = []string{"epochs", "log length", "crashes", "changes of endpoin
 
 type machine struct {
 	Ctx
+	checker.Sentences[State]
 	model *Model
 	info  *contract.Info
 }
@@ -80,6 +82,7 @@ func newMachine(m *Model, r *Rules, d module.Drop) *machine {
 		r.ReplicateWithoutID()
 	}
 	x := &machine{Ctx: Ctx{Rules: r, Drop: d}, model: m}
+	x.Sentence = x.sentence
 	x.info = &contract.Info{
 		Name: m.Name, Actions: actionNames, Properties: Properties, Bounds: boundNames, Former: former.Checkpoints(),
 		RuledOut:   m.ruledOut(),
@@ -140,16 +143,19 @@ func formatStep(_ int, i contract.Instance) string {
 	return a.String()
 }
 
-// Info implements module.Spec.
+// Info implements checker.Spec.
 func (m *machine) Info() *contract.Info { return m.info }
 
-// Init implements module.Spec.
-func (m *machine) Init(yield func(*State)) {
+// Init implements checker.Spec.
+func (m *machine) Init(out *checker.Sink[State]) {
 	var s State
 	for k, mode := range m.model.Clusters {
 		s.K[k] = newCluster(k, mode)
 	}
-	m.model.Init(&s, func() { t := s; yield(&t) })
+	m.model.Init(&s, func() {
+		*out.Slot() = s
+		out.Commit(-1, contract.Instance{}, 0, 0)
+	})
 }
 
 // own returns the id of a cluster's leader.
@@ -174,13 +180,14 @@ func (s *State) leads(i int) int {
 	return -1
 }
 
-// Next implements module.Spec.
-func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(contract.Bound)) {
+// Next implements checker.Spec.
+func (m *machine) Next(s *State, out *checker.Sink[State]) {
 	t := *s
 	by := func(p int, a Action, arg int, ok bool) {
 		if ok {
 			violated, reached := m.checkStep(a, arg, p, s, &t)
-			yield(module.Step[State]{Process: p, Instance: contract.Instance{Action: contract.ActionID(a), Args: uint32(arg)}, Next: &t, Violated: violated, Reached: reached})
+			*out.Slot() = t
+			out.Commit(p, contract.Instance{Action: contract.ActionID(a), Args: uint32(arg)}, violated, reached)
 		}
 		t = *s
 	}
@@ -189,7 +196,7 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 		case limit == 0 || !ok:
 			t = *s
 		case *used == limit:
-			bounded(b)
+			out.Bounded(b)
 			t = *s
 		default:
 			*used++
@@ -258,7 +265,7 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 		if m.model.R2 && lead < 0 {
 			if int(s.K[0].Epoch) >= m.model.Epochs {
 				if m.lead(&t, i, 0) {
-					bounded(boundEpochs)
+					out.Bounded(boundEpochs)
 				}
 				t = *s
 			} else {
@@ -267,16 +274,16 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 		}
 	}
 	for k := range m.model.clusters() {
-		m.cluster(s, &t, k, by, budget, bounded)
+		m.cluster(s, &t, k, by, budget, out)
 	}
 }
 
 // cluster emits the steps of cluster k.
-func (m *machine) cluster(s, t *State, k int, by func(int, Action, int, bool), budget func(int, Action, int, *uint8, uint8, contract.Bound, bool), bounded func(contract.Bound)) {
+func (m *machine) cluster(s, t *State, k int, by func(int, Action, int, bool), budget func(int, Action, int, *uint8, uint8, contract.Bound, bool), out *checker.Sink[State]) {
 	c, p := &t.K[k], m.model.Nodes+k
 	if c.Log.end() == MaxLog {
 		if _, ok := m.next(c, k, s.own(k)); ok {
-			bounded(boundLog)
+			out.Bounded(boundLog)
 		}
 	}
 	ok := m.appendNext(c, k, s.own(k))
@@ -298,11 +305,11 @@ func (m *machine) cluster(s, t *State, k int, by func(int, Action, int, bool), b
 		if int(s.K[k].Epoch) < m.model.Epochs {
 			by(p, ChangeLeader, int(end), m.change(c, end))
 		} else if m.change(c, end) {
-			bounded(boundEpochs)
+			out.Bounded(boundEpochs)
 			*t = *s
 		}
 	}
 }
 
 // Spec returns the model under the unchanged rules, for programs that visit its states.
-func (m *Model) Spec() module.Spec[State] { return newMachine(m, CleanRules(), module.Drop{}) }
+func (m *Model) Spec() checker.Spec[State] { return newMachine(m, CleanRules(), module.Drop{}) }

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
-	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/module"
 )
 
@@ -44,21 +44,23 @@ func Conform(run Run) (steps int, why error) {
 	}
 	m := newMachine(model, recordedRules(run.Keep), module.Drop{})
 	states := map[State]bool{}
-	m.Init(func(s *State) { states[*s] = true })
+	m.Init(checker.Collect(func(t checker.Successor[State]) { states[*t.State] = true }))
 	for i, step := range run.Steps {
 		m.appends(states)
 		next, broken := map[State]bool{}, ""
-		for s := range states {
-			m.Next(&s, func(t module.Step[State]) {
-				if !matches(step, run.Instances, &s, t) {
-					return
-				}
-				if bad := t.Violated; bad != 0 {
-					broken = fmt.Sprintf("the step violates a property (bit mask %b)", bad)
-					return
-				}
-				next[*t.Next] = true
-			}, func(contract.Bound) {})
+		var s State
+		out := checker.Collect(func(t checker.Successor[State]) {
+			if !matches(step, run.Instances, &s, t) {
+				return
+			}
+			if bad := t.Violated; bad != 0 {
+				broken = fmt.Sprintf("the step violates a property (bit mask %b)", bad)
+				return
+			}
+			next[*t.State] = true
+		})
+		for s = range states {
+			m.Next(&s, out)
 		}
 		if len(next) == 0 {
 			broken = cmp.Or(broken, "the step is not enabled in this state")
@@ -79,7 +81,7 @@ func (m *machine) appends(states map[State]bool) {
 }
 
 // matches reports whether a step of the model is the recorded one.
-func matches(r Recorded, instances int, s *State, t module.Step[State]) bool {
+func matches(r Recorded, instances int, s *State, t checker.Successor[State]) bool {
 	a := Action(t.Instance.Action)
 	if a.String() != r.Action || (t.Process < 0 || t.Process >= instances) != (r.Process < 0) || r.Process >= 0 && t.Process != r.Process {
 		return false
@@ -89,11 +91,11 @@ func matches(r Recorded, instances int, s *State, t module.Step[State]) bool {
 	}
 	switch a {
 	case Apply, Install, BecomeReady:
-		return int(t.Next.I[r.Process].Pos) == r.Offset
+		return int(t.State.I[r.Process].Pos) == r.Offset
 	case FinishCapture:
-		return int(t.Next.Atts[s.I[r.Process].Att-1].Off) == r.Offset
+		return int(t.State.Atts[s.I[r.Process].Att-1].Off) == r.Offset
 	case TrimJournal:
-		return int(t.Next.LogStart) == r.Offset
+		return int(t.State.LogStart) == r.Offset
 	}
 	return true
 }

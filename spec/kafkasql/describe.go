@@ -49,7 +49,7 @@ func (s *State) journal() string {
 	return b.String()
 }
 
-// Describe implements module.Spec.
+// Describe implements checker.Spec.
 func (m *machine) Describe(s *State) []contract.Field {
 	var fields contract.Fields
 	for i := range m.model.Instances {
@@ -160,7 +160,7 @@ type CommitView struct {
 	Usable bool `expr:"usable"`
 }
 
-// Env implements module.Spec.
+// Env implements contract.Environment.
 func (m *machine) Env(s *State) map[string]any {
 	var instances []InstanceView
 	for i := range m.model.Instances {

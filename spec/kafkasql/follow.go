@@ -6,7 +6,7 @@ import (
 	"math/bits"
 	"slices"
 
-	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/module"
 )
 
@@ -241,20 +241,21 @@ func (f *follower) take(x *reducedState, action string, want func(t *State) bool
 	}, recordedRules(f.keep), module.Drop{})
 	why := fmt.Errorf("the action is not enabled in this state")
 	ok := false
-	m.Next(&x.s, func(t module.Step[State]) {
+	m.Next(&x.s, checker.Collect(func(t checker.Successor[State]) {
 		switch {
 		case Action(t.Instance.Action).String() != action || t.Process < 0:
-		case !want(t.Next):
+		case !want(t.State):
 			why = fmt.Errorf("the action leads to a different state than the recorded one")
 		default:
+			violated, _ := m.Check(t.State)
 			// Recoverable concerns all images, and this state has only a few.
-			if bad := (t.Violated | m.Check(t.Next)) &^ Recoverable; bad != 0 {
+			if bad := (t.Violated | violated) &^ Recoverable; bad != 0 {
 				why = fmt.Errorf("the step violates %s", Properties[bits.TrailingZeros64(uint64(bad))].Name)
 				return
 			}
 			ok = true
 		}
-	}, func(contract.Bound) {})
+	}))
 	if ok {
 		return nil
 	}

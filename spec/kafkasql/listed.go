@@ -40,6 +40,6 @@ var listing = module.Listing[Model, Change]{
 		if mutate := *c; mutate != nil {
 			mutate(rules)
 		}
-		return module.Stepped[State](newMachine(m, rules, d))
+		return module.Plain[State](newMachine(m, rules, d))
 	},
 }

@@ -29,7 +29,10 @@ var atomNames = []string{
 	"somebody runs on a lost tail", "nobody does",
 }
 
-// Atoms implements module.Judge.
+// Liveness implements liveness.Spec. It returns nil, since each of [Lives] has its own.
+func (m *machine) Liveness() *contract.Liveness { return nil }
+
+// Atoms implements liveness.Spec.
 func (m *machine) Atoms(s *State) contract.Atoms {
 	if m.model.LockOnly {
 		return m.lockAtoms(s)

@@ -146,8 +146,8 @@ var Properties = []contract.Property{
 	{Name: "LockPassedOn", Kind: contract.Sometimes, Added: true, Doc: "A: after a commit the lock is free, and another instance takes it"},
 }
 
-// Check implements module.Spec.
-func (m *machine) Check(s *State) (bad contract.Props) {
+// Check implements checker.Spec.
+func (m *machine) Check(s *State) (bad, reached contract.Props) {
 	dumpers := 0
 	for i := range m.model.Instances {
 		n := &s.I[i]
@@ -164,7 +164,7 @@ func (m *machine) Check(s *State) (bad contract.Props) {
 		bad |= OneDumper
 	}
 	bad |= Recoverable.If(s.LogStart > 0 && s.Hurt <= 1 && !s.recoverable())
-	return bad
+	return bad, 0
 }
 
 func (m *machine) checkReady(s *State, n *Instance) (bad contract.Props) {

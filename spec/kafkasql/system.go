@@ -3,6 +3,7 @@ package kafkasql
 import (
 	"fmt"
 
+	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/spec/internal/former"
@@ -102,8 +103,6 @@ type machine struct {
 	info  *contract.Info
 }
 
-var _ module.Judge[State] = (*machine)(nil)
-
 func newMachine(model *Model, r *Rules, d module.Drop) *machine {
 	m := &machine{model: model, rules: r, drop: d}
 	m.info = &contract.Info{
@@ -132,11 +131,11 @@ var hides = []string{
 
 func instanceName(i int) string { return string(rune('A' + i)) }
 
-// Info implements module.Spec.
+// Info implements checker.Spec.
 func (m *machine) Info() *contract.Info { return m.info }
 
-// Init implements module.Spec.
-func (m *machine) Init(yield func(*State)) {
+// Init implements checker.Spec.
+func (m *machine) Init(out *checker.Sink[State]) {
 	s := State{Journal: 1, JEpoch: 1}
 	for i := range m.model.Instances {
 		n := &s.I[i]
@@ -154,12 +153,13 @@ func (m *machine) Init(yield func(*State)) {
 			m.apply(&s, i)
 		}
 	}
-	yield(&s)
+	*out.Slot() = s
+	out.Commit(-1, contract.Instance{}, 0, 0)
 }
 
-// Next implements module.Spec.
-func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(contract.Bound)) {
-	g := emitter{m: m, s: s, t: *s, yield: yield, bounded: bounded}
+// Next implements checker.Spec.
+func (m *machine) Next(s *State, out *checker.Sink[State]) {
+	g := emitter{m: m, s: s, t: *s, out: out}
 	for i := range m.model.Instances {
 		if s.I[i].Paused == 1 {
 			g.by(i, Resume, 0, m.resume(&g.t, i))
@@ -181,11 +181,10 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 
 // emitter passes steps to the checker.
 type emitter struct {
-	m       *machine
-	s       *State
-	t       State
-	yield   func(module.Step[State])
-	bounded func(contract.Bound)
+	m   *machine
+	s   *State
+	t   State
+	out *checker.Sink[State]
 }
 
 // by emits a step that has no budget.
@@ -195,7 +194,8 @@ func (g *emitter) by(p int, a Action, arg uint32, ok bool) {
 			g.m.slide(&g.t)
 		}
 		violated, reached := g.m.checkStep(a, arg, p, g.s, &g.t)
-		g.yield(module.Step[State]{Process: p, Instance: contract.Instance{Action: contract.ActionID(a), Args: arg}, Next: &g.t, Violated: violated, Reached: reached})
+		*g.out.Slot() = g.t
+		g.out.Commit(p, contract.Instance{Action: contract.ActionID(a), Args: arg}, violated, reached)
 	}
 	g.t = *g.s
 }
@@ -207,7 +207,7 @@ func (g *emitter) budget(p int, a Action, arg uint32, used *uint8, limit uint8, 
 	case !step():
 		g.t = *g.s
 	case *used == limit:
-		g.bounded(b)
+		g.out.Bounded(b)
 		g.t = *g.s
 	default:
 		*used++
@@ -268,7 +268,7 @@ func (m *machine) works(g *emitter, i int) {
 func (m *machine) attemptSteps(g *emitter, i int) {
 	n := &g.s.I[i]
 	if n.Phase == Ready && n.Att == 0 && int(g.s.NAtts) == m.model.Attempts && m.model.Attempts > 0 && n.DB.Off > 0 && m.rules.Wants(g.s, i) {
-		g.bounded(boundAttempts)
+		g.out.Bounded(boundAttempts)
 	}
 	g.by(i, BeginCapture, uint32(g.s.NAtts+1)|uint32(n.Pos)<<4, m.beginCapture(&g.t, i))
 	if n.Att == 0 {
@@ -294,10 +294,10 @@ func (m *machine) attemptSteps(g *emitter, i int) {
 func (m *machine) locks(g *emitter, i int) {
 	n := &g.s.I[i]
 	if n.Phase == Ready && n.Step == Idle && int(g.s.NAtts) == m.model.Attempts && n.DB.Off > 0 && m.rules.Wants(g.s, i) {
-		g.bounded(boundAttempts)
+		g.out.Bounded(boundAttempts)
 	}
 	if int(g.s.NCoord) == m.model.Unread && !m.model.LockOnly {
-		g.bounded(boundTopics)
+		g.out.Bounded(boundTopics)
 	}
 	g.by(i, SendRequest, 0, m.sendRequest(&g.t, i))
 	g.by(i, ConfirmRequest, 0, m.confirmRequest(&g.t, i))
@@ -353,7 +353,7 @@ func (m *machine) others(g *emitter) {
 	clients, operator := m.model.Instances, m.model.Instances+1
 	r, more := m.operation(g.s)
 	if more && g.s.N == MaxJournal {
-		g.bounded(boundJournal)
+		g.out.Bounded(boundJournal)
 	}
 	if !m.model.Clients {
 		g.by(clients, Append, record(g.s.N, r), m.write(&g.t))

@@ -17,13 +17,6 @@ func init() { Edit, _ = strconv.Atoi(os.Getenv(Variable)) }
 // Met, if not nil, collects the edits whose functions are called.
 var Met map[int]bool
 
-// Spec is the specification of the most recently created model. Beside, if not nil, is called for each explored
-// state with a function that lists the state's steps under any specification.
-var (
-	Spec   any
-	Beside func(spec any, take func(spec any) []any)
-)
-
 // turns counts loop iterations since an edited function was entered.
 var turns int
 

@@ -43,7 +43,6 @@ type Sink[S any] struct {
 	newAction bool                     // one of an action's first inspectUses steps was committed
 	uses      [math.MaxUint8 + 1]uint8 // the number of steps of each action, up to inspectUses
 	Detail    Detail
-	Adapter   any // for package module, which keeps its callbacks here
 	fired     [math.MaxUint8 + 1]uint64
 	Within    [math.MaxUint8 + 1]uint64
 	fps       [ringSize]uint64
@@ -72,6 +71,9 @@ type Successor struct {
 	Lost              bool // a response is lost within the step
 	Detail            Detail
 }
+
+// Reached returns the Sometimes properties that the step reaches.
+func (s *Successor) Reached() contract.PropSet { return s.reached }
 
 // Detail holds the parts of a step that only reports need.
 type Detail struct {

@@ -32,9 +32,6 @@ type moreChecker func(s State) (violated, reached contract.MoreProps)
 
 // moreCheckerOf returns nil unless spec has more than 64 properties and checks them in states.
 func moreCheckerOf(spec *Erased) moreChecker {
-	if adapter, ok := spec.Original.(interface{ ChecksMore() bool }); ok && !adapter.ChecksMore() {
-		return nil
-	}
 	if spec.checkMore != nil && len(spec.Info().Properties) > 64 {
 		return spec.checkMore
 	}

@@ -11,8 +11,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/quorate/quorate/checker/contract"
-	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/checker"
 )
 
 // enumeration yields trials that have run.
@@ -56,22 +55,23 @@ func (e *enumeration) runEach(group string, trials map[string]func(*Trial)) {
 const shortSearch = 15_000
 
 // visitStates visits the reachable states of a model, the nearest first.
-func visitStates[S comparable](e *enumeration, model module.Spec[S], visit func(*S)) {
+func visitStates[S comparable](e *enumeration, model checker.Spec[S], visit func(*S)) {
 	seen := map[S]struct{}{}
 	var next []S
-	reach := func(s *S) {
+	reach := checker.Collect(func(step checker.Successor[S]) {
+		s := step.State
 		if _, ok := seen[*s]; !ok {
 			seen[*s] = struct{}{}
 			next = append(next, *s)
 			visit(s)
 		}
-	}
+	})
 	model.Init(reach)
 	for len(next) > 0 && (e.complete || len(seen) < shortSearch) {
 		level := next
 		next = nil
 		for i := range level {
-			model.Next(&level[i], func(step module.Step[S]) { reach(step.Next) }, func(contract.Bound) {})
+			model.Next(&level[i], reach)
 		}
 	}
 }

@@ -62,7 +62,7 @@ var listing = module.Listing[Model, Rules]{
 		module.Switch("misconfigured", func(m *Model) *bool { return &m.Misconfigured }),
 	},
 	Check: func(*Model) error { return nil },
-	New:   func(m *Model, r *Rules, _ module.Drop) module.Subject { return module.Stepped[State](&machine{m, r}) },
+	New:   func(m *Model, r *Rules, _ module.Drop) module.Subject { return module.Plain[State](&machine{m, r}) },
 }
 
 var models = []Model{

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/contract"
-	"github.com/quorate/quorate/checker/module"
 )
 
 const numNodes = 3
@@ -105,7 +105,7 @@ type machine struct {
 	rules *Rules
 }
 
-// Info implements module.Spec.
+// Info implements checker.Spec.
 func (m *machine) Info() *contract.Info {
 	return &contract.Info{
 		Name: m.model.Name, Actions: actionNames, Properties: Properties, FormatStep: formatStep,
@@ -116,8 +116,8 @@ func (m *machine) Info() *contract.Info {
 	}
 }
 
-// Init implements module.Spec.
-func (m *machine) Init(yield func(*State)) {
+// Init implements checker.Spec.
+func (m *machine) Init(out *checker.Sink[State]) {
 	const all = 1<<numNodes - 1
 	var s State
 	for i := range s.Nodes {
@@ -132,7 +132,8 @@ func (m *machine) Init(yield func(*State)) {
 		}
 	}
 	if !m.model.Misconfigured {
-		yield(&s)
+		*out.Slot() = s
+		out.Commit(-1, contract.Instance{}, 0, 0)
 		return
 	}
 	for lists := range 1 << (numNodes * numNodes) {
@@ -143,7 +144,8 @@ func (m *machine) Init(yield func(*State)) {
 				listsItself = listsItself && s.Nodes[i].List>>i&1 == 1
 			}
 			if listsItself { // otherwise it only joins
-				yield(new(s))
+				*out.Slot() = s
+				out.Commit(-1, contract.Instance{}, 0, 0)
 			}
 		}
 	}
@@ -234,14 +236,15 @@ func (m *machine) restart(s *State, i int) {
 	}
 }
 
-// Next implements module.Spec.
-func (m *machine) Next(s *State, yield func(module.Step[State]), _ func(contract.Bound)) {
+// Next implements checker.Spec.
+func (m *machine) Next(s *State, out *checker.Sink[State]) {
 	t := *s
 	var violated, reached contract.Props
 	step := func(process int, action contract.ActionID, args int) {
 		if t != *s {
 			reached |= AllInCluster.If(t.allInCluster())
-			yield(module.Step[State]{Process: process, Instance: contract.Instance{Action: action, Args: uint32(args)}, Next: &t, Violated: violated, Reached: reached})
+			*out.Slot() = t
+			out.Commit(process, contract.Instance{Action: action, Args: uint32(args)}, violated, reached)
 		}
 		t, violated, reached = *s, 0, 0
 	}
@@ -341,8 +344,8 @@ func (m *machine) losses(t *State, i int, step func(int, contract.ActionID, int)
 	}
 }
 
-// Check implements module.Spec.
-func (m *machine) Check(s *State) (violated contract.Props) {
+// Check implements checker.Spec.
+func (m *machine) Check(s *State) (violated, reached contract.Props) {
 	for i, a := range s.Nodes {
 		foundCluster := slices.ContainsFunc(a.Round[:], func(answer Answer) bool { return answer.Stage == Running })
 		if a.Disk == Blank && foundCluster && !m.model.Static {
@@ -352,7 +355,7 @@ func (m *machine) Check(s *State) (violated contract.Props) {
 			violated |= OneCluster.If(s.holds(i) && s.holds(j) && a.Cluster != b.Cluster && a.Origin&b.Origin != 0)
 		}
 	}
-	return violated
+	return violated, 0
 }
 
 func (s *State) allInCluster() bool {
@@ -372,7 +375,7 @@ func formatStep(_ int, i contract.Instance) string {
 	return actionNames[i.Action]
 }
 
-// Describe implements module.Spec.
+// Describe implements checker.Spec.
 func (m *machine) Describe(s *State) []contract.Field {
 	var fields contract.Fields
 	for i, n := range s.Nodes {
@@ -416,5 +419,5 @@ func roundText(round *[numNodes]Answer) string {
 	return fmt.Sprintf("empty %s, running %s", names(empty), names(running))
 }
 
-// Env implements module.Spec.
+// Env implements contract.Environment.
 func (m *machine) Env(s *State) map[string]any { return map[string]any{"clusters": int(s.Clusters)} }

@@ -24,6 +24,6 @@ var listing = module.Listing[Model, Rules]{
 		if m.Decides != nil {
 			m.Decides(r)
 		}
-		return module.Stepped[State](newMachine(m, r))
+		return module.Plain[State](newMachine(m, r))
 	},
 }

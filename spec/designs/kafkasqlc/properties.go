@@ -39,8 +39,8 @@ var Properties = []contract.Property{
 	{Name: "OldBootPassed", Kind: contract.Sometimes, Doc: "an instance that starts passes over the marker of an earlier start"},
 }
 
-// Check implements module.Spec.
-func (m *machine) Check(s *State) (bad contract.Props) {
+// Check implements checker.Spec.
+func (m *machine) Check(s *State) (bad, reached contract.Props) {
 	for i := range m.model.Instances {
 		n := &s.I[i]
 		bad |= NoHole.If(n.Phase == Ready && s.operations(n.Pos)&^n.Has != 0)
@@ -52,7 +52,7 @@ func (m *machine) Check(s *State) (bad contract.Props) {
 			bad |= DumpNamed.If(dumped && !waits)
 		}
 	}
-	return bad
+	return bad, 0
 }
 
 // checkStep returns the properties that a step violates and reaches.

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/contract"
-	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/spec/internal/former"
 )
 
@@ -123,31 +123,33 @@ func newMachine(model *Model, r *Rules) *machine {
 
 func instanceName(i int) string { return string(rune('A' + i)) }
 
-// Info implements module.Spec.
+// Info implements checker.Spec.
 func (m *machine) Info() *contract.Info { return m.info }
 
-// Init implements module.Spec.
-func (m *machine) Init(yield func(*State)) {
+// Init implements checker.Spec.
+func (m *machine) Init(out *checker.Sink[State]) {
 	var s State
 	for i := range m.model.Instances {
 		s.I[i].Phase = Ready
 	}
-	yield(&s)
+	*out.Slot() = s
+	out.Commit(-1, contract.Instance{}, 0, 0)
 }
 
-// Next implements module.Spec.
-func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(contract.Bound)) {
+// Next implements checker.Spec.
+func (m *machine) Next(s *State, out *checker.Sink[State]) {
 	t := *s
 	give := func(p int, a Action, arg uint8, ok bool) {
 		if ok {
 			bad, reached := m.checkStep(a, p, s, &t)
-			yield(module.Step[State]{Process: p, Instance: contract.Instance{Action: contract.ActionID(a), Args: uint32(arg)}, Next: &t, Violated: bad, Reached: reached})
+			*out.Slot() = t
+			out.Commit(p, contract.Instance{Action: contract.ActionID(a), Args: uint32(arg)}, bad, reached)
 		}
 		t = *s
 	}
 	budget := func(p int, a Action, used *uint8, limit uint8, b contract.Bound, ok bool) {
 		if ok && *used == limit {
-			bounded(b)
+			out.Bounded(b)
 			ok = false
 		}
 		if ok {
@@ -165,7 +167,7 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 		give(i, Apply, at, m.apply(&t, i))
 		give(i, BecomeReady, at, m.becomeReady(&t, i))
 		if s.Asked == m.model.Snapshots && n.Phase == Ready {
-			bounded(boundSnapshots)
+			out.Bounded(boundSnapshots)
 		}
 		give(i, Trigger, s.Asked+1, m.trigger(&t, i))
 		give(i, Dump, at, m.dump(&t, i))
@@ -177,7 +179,7 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 		budget(i, LoseDisk, &t.Disks, m.model.Disks, boundDisks, m.loseDisk(&t, i))
 	}
 	if s.N == MaxJournal {
-		bounded(boundJournal)
+		out.Bounded(boundJournal)
 	}
 	give(m.model.Instances, Append, s.N, m.write(&t))
 	budget(-1, RetentionByTime, &t.Expired, m.model.Expired, boundExpired, m.retentionByTime(&t))
@@ -217,7 +219,7 @@ func bits(b uint8) string {
 	return "{" + strings.Join(list, " ") + "}"
 }
 
-// Describe implements module.Spec.
+// Describe implements checker.Spec.
 func (m *machine) Describe(s *State) []contract.Field {
 	var fields contract.Fields
 	for i := range m.model.Instances {
@@ -255,7 +257,7 @@ type InstanceView struct {
 	Skips int    `expr:"skips"`
 }
 
-// Env implements module.Spec.
+// Env implements contract.Environment.
 func (m *machine) Env(s *State) map[string]any {
 	var instances []InstanceView
 	for i := range m.model.Instances {

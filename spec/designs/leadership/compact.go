@@ -1,6 +1,7 @@
 package leadership
 
 import (
+	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/module"
 )
@@ -9,7 +10,7 @@ import (
 // are stored in a smaller layout, which released checkpoints have too.
 func (m *machine) subject() module.Subject {
 	if m.model.Brokers > 3 || m.model.Followers {
-		return module.Stepped[State](m)
+		return module.Plain[State](m)
 	}
 	type full = State
 	type broker struct {
@@ -35,6 +36,7 @@ func (m *machine) subject() module.Subject {
 			to.B[b] = broker{n.Log, n.Up, n.Clean, n.Leader, n.LeaderEpoch, n.Current, n.ISR, n.HighWatermark, n.Began, n.Pending, [3]uint8(n.Has[:3]), [3]Life(n.With[:3])}
 		}
 		to.History = [12]uint8{s.Written, s.Acked, s.Least, s.Failed, s.Crashes, s.Cuts, s.Expired, s.Stops, s.Moves, s.Deposed, s.MinISRs, s.Alters}
+		to.Unused = [7]uint8{}
 	}
 	unpack := func(s *State) (to full) {
 		h := &s.History
@@ -50,7 +52,7 @@ func (m *machine) subject() module.Subject {
 		to.B[3].Leader = None
 		return to
 	}
-	return module.Stepped[State](compact[State]{m, pack, unpack})
+	return module.Plain[State](compact[State]{m, pack, unpack})
 }
 
 // compact is a machine whose states are stored as S.
@@ -60,24 +62,20 @@ type compact[S any] struct {
 	unpack func(*S) State
 }
 
-func (c compact[S]) Init(yield func(*S)) {
-	c.machine.Init(func(s *State) {
-		var packed S
-		c.pack(&packed, s)
-		yield(&packed)
-	})
+func (c compact[S]) Init(out *checker.Sink[S]) {
+	c.pack(out.Slot(), new(c.initial()))
+	out.Commit(-1, contract.Instance{}, 0, 0)
 }
 
-func (c compact[S]) Next(s *S, yield func(module.Step[S]), bounded func(contract.Bound)) {
-	var packed S
+func (c compact[S]) Next(s *S, out *checker.Sink[S]) {
 	full := c.unpack(s)
-	c.machine.Next(&full, func(step module.Step[State]) {
-		c.pack(&packed, step.Next)
-		yield(module.Step[S]{Process: step.Process, Instance: step.Instance, Next: &packed, Violated: step.Violated, Reached: step.Reached})
-	}, bounded)
+	c.steps(&full, func(process int, i contract.Instance, t *State, violated, reached contract.Props) {
+		c.pack(out.Slot(), t)
+		out.Commit(process, i, violated, reached)
+	}, out.Bounded)
 }
 
-func (c compact[S]) Check(s *S) contract.Props {
+func (c compact[S]) Check(s *S) (violated, reached contract.Props) {
 	full := c.unpack(s)
 	return c.machine.Check(&full)
 }

@@ -64,7 +64,7 @@ func (m *machine) formatStep(_ int, i contract.Instance) string {
 	return a.String()
 }
 
-// Describe implements module.Spec.
+// Describe implements checker.Spec.
 func (m *machine) Describe(s *State) []contract.Field {
 	var fields contract.Fields
 	p := &s.C.P
@@ -123,7 +123,7 @@ type BrokerView struct {
 	HW     int    `expr:"hw"`
 }
 
-// Env implements module.Spec.
+// Env implements contract.Environment.
 func (m *machine) Env(s *State) map[string]any {
 	var brokers []BrokerView
 	for b := range m.model.Brokers {

@@ -105,8 +105,8 @@ var Properties = []contract.Property{
 	{Name: "OfflineStaysElectable", Kind: contract.Always, Added: true, Subject: "SetMinISR", Doc: "a change of min.insync.replicas keeps the replicas that may lead a partition without a leader"},
 }
 
-// Check implements module.Spec.
-func (m *machine) Check(s *State) (bad contract.Props) {
+// Check implements checker.Spec.
+func (m *machine) Check(s *State) (bad, reached contract.Props) {
 	c, p := &s.C, &s.C.P
 	f := p.Judge(c.unfenced()&^Set(c.Unwatched), c.active())
 	if c.Owes == 1 && m.model.Prefers {
@@ -124,7 +124,7 @@ func (m *machine) Check(s *State) (bad contract.Props) {
 	if m.model.Settles && !m.settles(*s) {
 		bad |= 1 << len(Properties)
 	}
-	return bad
+	return bad, 0
 }
 
 // checkStep returns the properties that a step violates and reaches, and updates the ghosts in t.

@@ -3,8 +3,8 @@ package leadership
 import (
 	"slices"
 
+	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/contract"
-	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/spec/internal/former"
 )
 
@@ -97,11 +97,16 @@ var hides = []string{
 	"times: a session may expire, and a replica may be too slow, whenever that can matter",
 }
 
-// Info implements module.Spec.
+// Info implements checker.Spec.
 func (m *machine) Info() *contract.Info { return m.info }
 
-// Init implements module.Spec.
-func (m *machine) Init(yield func(*State)) {
+// Init implements checker.Spec.
+func (m *machine) Init(out *checker.Sink[State]) {
+	*out.Slot() = m.initial()
+	out.Commit(-1, contract.Instance{}, 0, 0)
+}
+
+func (m *machine) initial() State {
 	var s State
 	replicas := m.model.replicas()
 	s.C.P = Partition{Replicas: replicas, ISR: replicas, Leader: replicas.First(), Last: None, LeaderEpoch: 1, Epoch: 1}
@@ -113,11 +118,19 @@ func (m *machine) Init(yield func(*State)) {
 			s.B[b] = Broker{Up: 1, Leader: s.C.P.Leader, LeaderEpoch: 1, Current: 1, ISR: uint8(replicas)}
 		}
 	}
-	yield(&s)
+	return s
 }
 
-// Next implements module.Spec.
-func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(contract.Bound)) {
+// Next implements checker.Spec.
+func (m *machine) Next(s *State, out *checker.Sink[State]) {
+	m.steps(s, func(process int, i contract.Instance, t *State, violated, reached contract.Props) {
+		*out.Slot() = *t
+		out.Commit(process, i, violated, reached)
+	}, out.Bounded)
+}
+
+// steps passes each step from s to emit, and each bound that disables one to bounded. [compact] shares it.
+func (m *machine) steps(s *State, emit func(process int, i contract.Instance, t *State, violated, reached contract.Props), bounded func(contract.Bound)) {
 	t := *s
 	give := func(p int, a Action, args int, ok bool) {
 		if ok && int(t.C.P.LeaderEpoch) > m.model.Epochs {
@@ -127,7 +140,7 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(co
 		if ok {
 			m.spread(&t)
 			bad, reached := m.checkStep(a, s, &t)
-			yield(module.Step[State]{Process: p, Instance: contract.Instance{Action: contract.ActionID(a), Args: uint32(args)}, Next: &t, Violated: bad, Reached: reached})
+			emit(p, contract.Instance{Action: contract.ActionID(a), Args: uint32(args)}, &t, bad, reached)
 		}
 		t = *s
 	}

@@ -3,61 +3,62 @@ package recovery
 import (
 	"fmt"
 
+	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/contract"
-	"github.com/quorate/quorate/checker/module"
 )
 
 // withDamage adds the steps of damage.go, and the rules of a floor, to those of a quorum.
 type withDamage struct{ *machine }
 
 // NewWithDamage is [New] for a model with Damages.
-func NewWithDamage(m *Model, r *Rules) module.Spec[DamageState] { return withDamage{&machine{m, r}} }
+func NewWithDamage(m *Model, r *Rules) checker.Spec[DamageState] { return withDamage{&machine{m, r}} }
 
-// Init implements module.Spec.
-func (m withDamage) Init(yield func(*DamageState)) {
-	m.machine.Init(func(s *State) { yield(&DamageState{State: *s}) })
+// Init implements checker.Spec.
+func (m withDamage) Init(out *checker.Sink[DamageState]) {
+	*out.Slot() = DamageState{State: m.initial()}
+	out.Commit(-1, contract.Instance{}, 0, 0)
 }
 
-// Next implements module.Spec.
-func (m withDamage) Next(s *DamageState, yield func(module.Step[DamageState]), bounded func(contract.Bound)) {
-	var t DamageState
-	m.machine.Next(&s.State, func(step module.Step[State]) {
-		t = *s
-		t.State = *step.Next
-		switch step.Instance.Action {
+// Next implements checker.Spec.
+func (m withDamage) Next(s *DamageState, out *checker.Sink[DamageState]) {
+	m.steps(&s.State, func(process int, i contract.Instance, next *State, violated, reached contract.Props) {
+		t := out.Slot()
+		*t = *s
+		t.State = *next
+		switch i.Action {
 		case actionElect:
-			if !s.floorsAllow(step.Process, Set(step.Instance.Args)) {
+			if !s.floorsAllow(process, Set(i.Args)) {
 				return
 			}
 		case actionFetch:
-			t.dropFloor(step.Process)
+			t.dropFloor(process)
 		case actionCommit:
-			t.noteAcknowledged(&t.Nodes[step.Process])
+			t.noteAcknowledged(&t.Nodes[process])
 		}
-		yield(module.Step[DamageState]{
-			Process: step.Process, Instance: step.Instance, Next: &t, Violated: step.Violated, Reached: step.Reached,
-		})
-	}, bounded)
+		out.Commit(process, i, violated, reached)
+	}, out.Bounded)
 	if s.planned() {
 		return
 	}
 	for i := range numVoters {
-		m.nextDamage(s, i, yield, bounded)
+		m.nextDamage(s, i, out)
 	}
 	for copies := Set(1); copies <= allVoters; copies++ {
-		t = *s
-		violated, reached := m.rebuild(&t, copies)
+		t := out.Slot()
+		*t = *s
+		violated, reached := m.rebuild(t, copies)
 		plan := contract.Instance{Action: actionPlan, Args: uint32(copies)}
-		yield(module.Step[DamageState]{Process: numNodes, Instance: plan, Next: &t, Violated: violated, Reached: reached})
+		out.Commit(numNodes, plan, violated, reached)
 	}
 }
 
-// nextDamage yields the steps of one voter that concern its damage.
-func (m *machine) nextDamage(s *DamageState, i int, yield func(module.Step[DamageState]), bounded func(contract.Bound)) {
+// nextDamage emits the steps of one voter that concern its damage.
+func (m *machine) nextDamage(s *DamageState, i int, out *checker.Sink[DamageState]) {
 	t := *s
 	step := func(action contract.ActionID, args Set, violated, reached contract.Props) {
 		instance := contract.Instance{Action: action, Args: uint32(args)}
-		yield(module.Step[DamageState]{Process: i, Instance: instance, Next: &t, Violated: violated, Reached: reached})
+		*out.Slot() = t
+		out.Commit(i, instance, violated, reached)
 		t = *s
 	}
 	n := &s.Nodes[i]
@@ -80,7 +81,7 @@ func (m *machine) nextDamage(s *DamageState, i int, yield func(module.Step[Damag
 			}
 		}
 	case s.Damages == m.model.Damages:
-		bounded(boundDamages)
+		out.Bounded(boundDamages)
 	default:
 		for hole := range n.Log.End {
 			for _, how := range []Set{0, endUnknown, foreign | endUnknown} {
@@ -113,16 +114,16 @@ func formatDamage(args Set) string {
 	return text
 }
 
-// Check implements module.Spec.
-func (m withDamage) Check(s *DamageState) contract.Props {
-	violated := m.machine.Check(&s.State)
+// Check implements checker.Spec.
+func (m withDamage) Check(s *DamageState) (violated, reached contract.Props) {
+	violated, _ = m.machine.Check(&s.State)
 	for i := range numVoters {
 		violated |= VoterKeepsAcknowledged.If(s.Nodes[i].running() && !s.keepsAcknowledged(i))
 	}
-	return violated
+	return violated, 0
 }
 
-// Describe implements module.Spec.
+// Describe implements checker.Spec.
 func (m withDamage) Describe(s *DamageState) []contract.Field {
 	fields := contract.Fields(m.machine.Describe(&s.State))
 	for i, d := range s.Damage {
@@ -135,5 +136,5 @@ func (m withDamage) Describe(s *DamageState) []contract.Field {
 	return fields
 }
 
-// Env implements module.Spec.
+// Env implements contract.Environment.
 func (m withDamage) Env(s *DamageState) map[string]any { return m.machine.Env(&s.State) }

@@ -38,9 +38,9 @@ var listing = module.Listing[Model, Rules]{
 	},
 	New: func(m *Model, r *Rules, _ module.Drop) module.Subject {
 		if m.Damages > 0 {
-			return module.Stepped(NewWithDamage(m, r))
+			return module.Plain(NewWithDamage(m, r))
 		}
-		return module.Stepped(New(m, r))
+		return module.Plain(New(m, r))
 	},
 }
 

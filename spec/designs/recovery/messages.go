@@ -2,7 +2,6 @@ package recovery
 
 import (
 	"github.com/quorate/quorate/checker/contract"
-	"github.com/quorate/quorate/checker/module"
 )
 
 // A model with Messages follows one partition, which has a replica on each of three combined nodes, and
@@ -97,17 +96,15 @@ func (m *machine) planMessages(p *Partition, empty, unflushed Set) {
 	p.Announced = after.Leader&trusted == 0
 }
 
-// nextMessages yields the steps of a model with Messages.
-func (m *machine) nextMessages(s *State, yield func(module.Step[State])) {
+// nextMessages emits the steps of a model with Messages.
+func (m *machine) nextMessages(s *State, emit func(process int, i contract.Instance, t *State, violated, reached contract.Props)) {
 	was := s.Partition
 	step := func(process int, action contract.ActionID, args Set, change func(p *Partition)) {
 		t := *s
 		p := &t.Partition
 		change(p)
 		violated, reached := p.judge()
-		yield(module.Step[State]{
-			Process: process, Instance: contract.Instance{Action: action, Args: uint32(args)}, Next: &t, Violated: violated, Reached: reached,
-		})
+		emit(process, contract.Instance{Action: action, Args: uint32(args)}, &t, violated, reached)
 	}
 	if was.Planned {
 		waiting := was.Empty

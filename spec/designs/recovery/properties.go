@@ -72,8 +72,8 @@ var Properties = []contract.Property{
 	{Name: "DamageAnnounced", Kind: contract.Sometimes, Doc: "the plan announces the loss of records that no copy can read"},
 }
 
-// Check implements module.Spec.
-func (m *machine) Check(s *State) (violated contract.Props) {
+// Check implements checker.Spec.
+func (m *machine) Check(s *State) (violated, reached contract.Props) {
 	for i := range numNodes {
 		for j := range i {
 			a, b := &s.Nodes[i], &s.Nodes[j]
@@ -82,5 +82,5 @@ func (m *machine) Check(s *State) (violated contract.Props) {
 			}
 		}
 	}
-	return violated
+	return violated, 0
 }

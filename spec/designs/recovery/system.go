@@ -3,8 +3,8 @@ package recovery
 import (
 	"fmt"
 
+	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/contract"
-	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/spec/internal/former"
 )
 
@@ -84,9 +84,9 @@ type machine struct {
 }
 
 // New returns the specification of a model, for tests that take their inputs from its states.
-func New(m *Model, r *Rules) module.Spec[State] { return &machine{m, r} }
+func New(m *Model, r *Rules) checker.Spec[State] { return &machine{m, r} }
 
-// Info implements module.Spec.
+// Info implements checker.Spec.
 func (m *machine) Info() *contract.Info {
 	return &contract.Info{
 		Name: m.model.Name, Actions: actionNames, Properties: Properties, FormatStep: formatStep, Former: former.Checkpoints(),
@@ -103,8 +103,13 @@ func (m *machine) Info() *contract.Info {
 	}
 }
 
-// Init implements module.Spec.
-func (m *machine) Init(yield func(*State)) {
+// Init implements checker.Spec.
+func (m *machine) Init(out *checker.Sink[State]) {
+	*out.Slot() = m.initial()
+	out.Commit(-1, contract.Instance{}, 0, 0)
+}
+
+func (m *machine) initial() State {
 	var s State
 	if !m.model.Broker {
 		s.Nodes[broker].Phase = Gone
@@ -112,20 +117,28 @@ func (m *machine) Init(yield func(*State)) {
 	if m.model.Messages {
 		s.Partition = Partition{Leader: onlyA, ISR: allVoters, Unfenced: allVoters}
 	}
-	yield(&s)
+	return s
 }
 
-// Next implements module.Spec.
-func (m *machine) Next(s *State, yield func(module.Step[State]), bounded func(contract.Bound)) {
+// Next implements checker.Spec.
+func (m *machine) Next(s *State, out *checker.Sink[State]) {
+	m.steps(s, func(process int, i contract.Instance, t *State, violated, reached contract.Props) {
+		*out.Slot() = *t
+		out.Commit(process, i, violated, reached)
+	}, out.Bounded)
+}
+
+// steps passes each step from s to emit, and each bound that disables one to bounded. [withDamage] shares it.
+func (m *machine) steps(s *State, emit func(process int, i contract.Instance, t *State, violated, reached contract.Props), bounded func(contract.Bound)) {
 	if m.model.Messages {
-		m.nextMessages(s, yield)
+		m.nextMessages(s, emit)
 		return
 	}
 	t := *s
 	var violated, reached contract.Props
 	step := func(process int, action contract.ActionID, args Set, enabled bool) {
 		if enabled {
-			yield(module.Step[State]{Process: process, Instance: contract.Instance{Action: action, Args: uint32(args)}, Next: &t, Violated: violated, Reached: reached})
+			emit(process, contract.Instance{Action: action, Args: uint32(args)}, &t, violated, reached)
 		}
 		t, violated, reached = *s, 0, 0
 	}
@@ -238,7 +251,7 @@ func formatStep(_ int, i contract.Instance) string {
 	return action
 }
 
-// Describe implements module.Spec.
+// Describe implements checker.Spec.
 func (m *machine) Describe(s *State) []contract.Field {
 	if m.model.Messages {
 		return s.Partition.describe()
@@ -260,7 +273,7 @@ func (m *machine) Describe(s *State) []contract.Field {
 	return fields
 }
 
-// Env implements module.Spec.
+// Env implements contract.Environment.
 func (m *machine) Env(s *State) map[string]any {
 	return map[string]any{"planned": s.planned(), "committed": int(s.Committed.End), "leaders": s.Leading.size(), "replace": s.Replace}
 }

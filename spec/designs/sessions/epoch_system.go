@@ -3,8 +3,8 @@ package sessions
 import (
 	"fmt"
 
+	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/contract"
-	"github.com/quorate/quorate/checker/module"
 )
 
 // epochMachine is the transition system of the actions in epoch.go.
@@ -12,7 +12,7 @@ type epochMachine machine
 
 var nodeNames = []string{"A", "B"}
 
-// Info implements module.Spec.
+// Info implements checker.Spec.
 func (m *epochMachine) Info() *contract.Info {
 	info := (*machine)(m).Info()
 	info.Former, info.Processes = nil, nodeNames
@@ -20,19 +20,21 @@ func (m *epochMachine) Info() *contract.Info {
 	return info
 }
 
-// Init implements module.Spec.
-func (m *epochMachine) Init(yield func(*epochState)) {
-	yield(&epochState{Epoch: 1, Leads: [numNodes]uint8{1, 0}})
+// Init implements checker.Spec.
+func (m *epochMachine) Init(out *checker.Sink[epochState]) {
+	*out.Slot() = epochState{Epoch: 1, Leads: [numNodes]uint8{1, 0}}
+	out.Commit(-1, contract.Instance{}, 0, 0)
 }
 
-// Next implements module.Spec.
-func (m *epochMachine) Next(s *epochState, yield func(module.Step[epochState]), _ func(contract.Bound)) {
+// Next implements checker.Spec.
+func (m *epochMachine) Next(s *epochState, out *checker.Sink[epochState]) {
 	t, rules := *s, m.rules
 	var violated contract.Props
 	step := func(node uint8, action contract.ActionID, args int, enabled bool) {
 		if enabled {
 			instance := contract.Instance{Action: action, Args: uint32(args)}
-			yield(module.Step[epochState]{Process: int(node), Instance: instance, Next: &t, Violated: violated})
+			*out.Slot() = t
+			out.Commit(int(node), instance, violated, 0)
 		}
 		t, violated = *s, 0
 	}
@@ -53,12 +55,12 @@ func (m *epochMachine) Next(s *epochState, yield func(module.Step[epochState]), 
 	step(s.Leader, actionExecute, 0, enabled)
 }
 
-// Check implements module.Spec.
-func (m *epochMachine) Check(*epochState) contract.Props { return 0 }
+// Check implements checker.Spec.
+func (m *epochMachine) Check(*epochState) (violated, reached contract.Props) { return 0, 0 }
 
 var decisionPhaseNames = [...]string{"", "decided", "admitted", "appended"}
 
-// Describe implements module.Spec.
+// Describe implements checker.Spec.
 func (m *epochMachine) Describe(s *epochState) []contract.Field {
 	var fields contract.Fields
 	fields.Add("leader", fmt.Sprintf("%s in epoch %d, committed %d", nodeNames[s.Leader], s.Epoch, s.Committed), true)
@@ -72,7 +74,7 @@ func (m *epochMachine) Describe(s *epochState) []contract.Field {
 	return fields
 }
 
-// Env implements module.Spec.
+// Env implements contract.Environment.
 func (m *epochMachine) Env(s *epochState) map[string]any {
 	return map[string]any{"epoch": int(s.Epoch), "committed": int(s.Committed)}
 }

@@ -19,12 +19,12 @@ var listing = module.Listing[Model, Rules]{
 	Check: func(*Model) error { return nil },
 	New: func(m *Model, r *Rules, _ module.Drop) module.Subject {
 		if m.epochs {
-			return module.Stepped[epochState](&epochMachine{m, r})
+			return module.Plain[epochState](&epochMachine{m, r})
 		}
 		if m.order {
-			return module.Stepped[orderState](&orderMachine{m, r})
+			return module.Plain[orderState](&orderMachine{m, r})
 		}
-		return module.Stepped[State](&machine{m, r})
+		return module.Plain[State](&machine{m, r})
 	},
 }
 

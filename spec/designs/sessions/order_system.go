@@ -3,31 +3,35 @@ package sessions
 import (
 	"fmt"
 
+	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/contract"
-	"github.com/quorate/quorate/checker/module"
 )
 
 // orderMachine is the transition system of the actions in order.go.
 type orderMachine machine
 
-// Info implements module.Spec.
+// Info implements checker.Spec.
 func (m *orderMachine) Info() *contract.Info {
 	info := (*machine)(m).Info()
 	info.Former = nil
 	return info
 }
 
-// Init implements module.Spec.
-func (m *orderMachine) Init(yield func(*orderState)) { yield(&orderState{Session: 1}) }
+// Init implements checker.Spec.
+func (m *orderMachine) Init(out *checker.Sink[orderState]) {
+	*out.Slot() = orderState{Session: 1}
+	out.Commit(-1, contract.Instance{}, 0, 0)
+}
 
-// Next implements module.Spec.
-func (m *orderMachine) Next(s *orderState, yield func(module.Step[orderState]), _ func(contract.Bound)) {
+// Next implements checker.Spec.
+func (m *orderMachine) Next(s *orderState, out *checker.Sink[orderState]) {
 	t, rules := *s, m.rules
 	var violated contract.Props
 	step := func(process int, action contract.ActionID, args int, enabled bool) {
 		if enabled {
 			instance := contract.Instance{Action: action, Args: uint32(args)}
-			yield(module.Step[orderState]{Process: process, Instance: instance, Next: &t, Violated: violated})
+			*out.Slot() = t
+			out.Commit(process, instance, violated, 0)
 		}
 		t, violated = *s, 0
 	}
@@ -64,9 +68,9 @@ func (m *orderMachine) Next(s *orderState, yield func(module.Step[orderState]), 
 	step(leader, actionEvict, 0, s.Evictions < m.model.Evictions)
 }
 
-// Check implements module.Spec.
-func (m *orderMachine) Check(s *orderState) contract.Props {
-	return AtMostOnce.If(s.RanTwice != 0) | DoneOnce.If(s.Answered&^s.Ran != 0) | LocalRead.If(s.Returned&^s.Known != 0)
+// Check implements checker.Spec.
+func (m *orderMachine) Check(s *orderState) (violated, reached contract.Props) {
+	return AtMostOnce.If(s.RanTwice != 0) | DoneOnce.If(s.Answered&^s.Ran != 0) | LocalRead.If(s.Returned&^s.Known != 0), 0
 }
 
 // String lists the commands by their sequence numbers.
@@ -80,7 +84,7 @@ func (s set) String() string {
 	return fmt.Sprint(numbers)
 }
 
-// Describe implements module.Spec.
+// Describe implements checker.Spec.
 func (m *orderMachine) Describe(s *orderState) []contract.Field {
 	var fields contract.Fields
 	fields.Add("leader", fmt.Sprintf("session %d, floor %d, results %v", s.Evictions+1, s.Floor, set(s.Results>>1)), true)
@@ -100,7 +104,7 @@ func (m *orderMachine) Describe(s *orderState) []contract.Field {
 	return fields
 }
 
-// Env implements module.Spec.
+// Env implements contract.Environment.
 func (m *orderMachine) Env(s *orderState) map[string]any {
 	return map[string]any{"floor": int(s.Floor), "calls": int(s.Sent), "session": int(s.Session)}
 }

@@ -3,8 +3,8 @@ package sessions
 import (
 	"fmt"
 
+	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/contract"
-	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/spec/internal/former"
 )
 
@@ -109,9 +109,9 @@ type machine struct {
 }
 
 // New returns the specification of a model, for tests that drive an implementation along its behaviours.
-func New(m *Model, r *Rules) module.Spec[State] { return &machine{m, r} }
+func New(m *Model, r *Rules) checker.Spec[State] { return &machine{m, r} }
 
-// Info implements module.Spec.
+// Info implements checker.Spec.
 func (m *machine) Info() *contract.Info {
 	return &contract.Info{
 		Name: m.model.Name, Actions: actionNames, Properties: Properties, FormatStep: formatStep, Former: former.Checkpoints(),
@@ -122,16 +122,20 @@ func (m *machine) Info() *contract.Info {
 	}
 }
 
-// Init implements module.Spec.
-func (m *machine) Init(yield func(*State)) { yield(new(State)) }
+// Init implements checker.Spec.
+func (m *machine) Init(out *checker.Sink[State]) {
+	*out.Slot() = State{}
+	out.Commit(-1, contract.Instance{}, 0, 0)
+}
 
-// Next implements module.Spec.
-func (m *machine) Next(s *State, yield func(module.Step[State]), _ func(contract.Bound)) {
+// Next implements checker.Spec.
+func (m *machine) Next(s *State, out *checker.Sink[State]) {
 	t, rules := *s, m.rules
 	var violated, reached contract.Props
 	step := func(process int, action contract.ActionID, args int, enabled bool) {
 		if enabled {
-			yield(module.Step[State]{Process: process, Instance: contract.Instance{Action: action, Args: uint32(args)}, Next: &t, Violated: violated, Reached: reached})
+			*out.Slot() = t
+			out.Commit(process, contract.Instance{Action: action, Args: uint32(args)}, violated, reached)
 		}
 		t, violated, reached = *s, 0, 0
 	}
@@ -200,12 +204,12 @@ func (m *machine) Next(s *State, yield func(module.Step[State]), _ func(contract
 	step(follower, actionReceiveIndex, 0, s.Answered && moveReads(&t, Asked, Indexed, s.Index))
 }
 
-// Check implements module.Spec.
-func (m *machine) Check(s *State) (violated contract.Props) {
+// Check implements checker.Spec.
+func (m *machine) Check(s *State) (violated, reached contract.Props) {
 	for i, c := range s.Commands {
 		violated |= AtMostOnce.If(s.Leader.Runs[i] > 1 || s.Follower.Runs[i] > 1) | DoneOnce.If(c.Phase == Done && s.Leader.Runs[i] == 0)
 	}
-	return violated
+	return violated, 0
 }
 
 func formatStep(_ int, i contract.Instance) string {
@@ -223,7 +227,7 @@ func formatStep(_ int, i contract.Instance) string {
 
 var phaseNames = [...]string{"idle", "pending", "asked", "indexed", "done", "abandoned"}
 
-// Describe implements module.Spec.
+// Describe implements checker.Spec.
 func (m *machine) Describe(s *State) []contract.Field {
 	var fields contract.Fields
 	fields.Add("log", fmt.Sprintf("%+v", s.Log[:s.Leader.Applied]), true)
@@ -241,7 +245,7 @@ func (m *machine) Describe(s *State) []contract.Field {
 	return fields
 }
 
-// Env implements module.Spec.
+// Env implements contract.Environment.
 func (m *machine) Env(s *State) map[string]any {
 	return map[string]any{"committed": int(s.Leader.Applied), "applied": int(s.Follower.Applied), "session": int(s.Session)}
 }
