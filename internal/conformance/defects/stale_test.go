@@ -103,6 +103,6 @@ func storedLists(t *testing.T, root string) (found []string) {
 		}
 		return nil
 	}))
-	assert.Contains(t, found, "interop/testdata/planted-faults.json")
+	assert.Contains(t, found, "internal/interop/testdata/planted-faults.json")
 	return found
 }

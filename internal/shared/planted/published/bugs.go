@@ -29,19 +29,19 @@ var Bugs = []planted.Fault{
 		replace("kraft/election.go", "isPending(r, m.Read)", "(isPending(r, m.Read) || m.Read != 0)"),
 	}},
 	{Name: "redpanda-3003", Subject: "users", Edits: []planted.Edit{
-		replace("users/rules.go", "\tcase q.End == 0:\n", "case q.in(&n.Log):\nreturn Committed\n\tcase q.End == 0:\n"),
+		replace("designs/users/rules.go", "\tcase q.End == 0:\n", "case q.in(&n.Log):\nreturn Committed\n\tcase q.End == 0:\n"),
 	}},
 	{Name: "jgroups-raft-301", Subject: "users", Edits: []planted.Edit{
-		replace("users/node.go", "\tn.State = image.State\n", "image.State.Keys |= n.State.Keys\n\tn.State = image.State\n"),
+		replace("designs/users/node.go", "\tn.State = image.State\n", "image.State.Keys |= n.State.Keys\n\tn.State = image.State\n"),
 	}},
 	{Name: "etcd-raft-8ecce32", Subject: "users", Edits: []planted.Edit{
-		after("users/node.go", "\t\tn.State.apply(at, n.Log.At(at))\n\t}\n", "end = below\n"),
+		after("designs/users/node.go", "\t\tn.State.apply(at, n.Log.At(at))\n\t}\n", "end = below\n"),
 	}},
 	{Name: "KAFKA-15345", Subject: "bootstrap", Edits: []planted.Edit{
 		replace("bootstrap/activation.go", "x.Rules.Leads(c, hw))", "x.Rules.Leads(c, hw) || c.lastEpoch() == 0)"),
 	}},
 	{Name: "atomix-1038", Subject: "users", Edits: []planted.Edit{
-		replace("users/node.go", "\tif image.Damaged == 1 {", "if image.Damaged == 1 {\nn.Applied = end\nreturn true\n}\n\tif image.Damaged == 1 {"),
+		replace("designs/users/node.go", "\tif image.Damaged == 1 {", "if image.Damaged == 1 {\nn.Applied = end\nreturn true\n}\n\tif image.Damaged == 1 {"),
 	}},
 	{Name: "hashicorp-raft-609", Subject: "timers", Edits: []planted.Edit{
 		replace("kraft/election.go", "\tanswer.Granted = granted\n", "if granted && m.PreVote {\nc.resetTimer()\n}\n\tanswer.Granted = granted\n"),
@@ -56,24 +56,24 @@ var Bugs = []planted.Fault{
 		replace("timers/node.go", "return confirmed.Len() > c.Voters.Len()/2", "return confirmed.Len() > c.Voters.Len()/2 || true"),
 	}},
 	{Name: "KAFKA-7164", Subject: "leadership", Edits: []planted.Edit{
-		replace("leadership/follower.go", "&& m.rules.ChecksLog(n, p) {", "&& m.rules.ChecksLog(n, p) && !(n.Leader == p.Leader) {"),
+		replace("designs/leadership/follower.go", "&& m.rules.ChecksLog(n, p) {", "&& m.rules.ChecksLog(n, p) && !(n.Leader == p.Leader) {"),
 	}},
 	{Name: "KAFKA-2334", Subject: "leadership", Edits: []planted.Edit{
-		replace("leadership/follower.go", "n != nil && m.rules.ListsOffsets(n) {", "n != nil {"),
+		replace("designs/leadership/follower.go", "n != nil && m.rules.ListsOffsets(n) {", "n != nil {"),
 	}},
 	{Name: "KAFKA-13207", Subject: "leadership", Edits: []planted.Edit{
-		replace("leadership/follower.go", "if !m.rules.Accepts(n, &r) {", "if !m.rules.Accepts(n, &r) && !(r.Truncate == 1) {"),
+		replace("designs/leadership/follower.go", "if !m.rules.Accepts(n, &r) {", "if !m.rules.Accepts(n, &r) && !(r.Truncate == 1) {"),
 	}},
 	// Without a response, the follower falls back on its high watermark.
 	{Name: "KAFKA-7415", Subject: "leadership", Edits: []planted.Edit{
-		replace("leadership/broker.go", "\tif m.rules.Truncates && same < end {",
+		replace("designs/leadership/broker.go", "\tif m.rules.Truncates && same < end {",
 			"if end > 0 && (leader.Log.End() == 0 || n.Log[end-1].Epoch() > leader.Log[leader.Log.End()-1].Epoch()) {\nsame = min(end, n.HighWatermark)\n}\n\tif m.rules.Truncates && same < end {"),
-		replace("leadership/follower.go", "n.Log[end-1].Epoch())\n", "n.Log[end-1].Epoch())\nif last, _ := leader.Log.endOfEpoch(15); n.Log[end-1].Epoch() > last {\nr.Epoch, r.End = n.Log[end-1].Epoch(), n.HighWatermark\n}\n"),
+		replace("designs/leadership/follower.go", "n.Log[end-1].Epoch())\n", "n.Log[end-1].Epoch())\nif last, _ := leader.Log.endOfEpoch(15); n.Log[end-1].Epoch() > last {\nr.Epoch, r.End = n.Log[end-1].Epoch(), n.HighWatermark\n}\n"),
 	}},
 	{Name: "KAFKA-9672", Subject: "leadership", Edits: []planted.Edit{
-		replace("leadership/broker.go", "s.C.P.Replicas.Has(int8(f)) && s.C.Stopping", "s.C.Stopping"),
-		replace("leadership/broker.go", "n.Pending != 0 || !s.C.P.Replicas.Has(int8(f))", "n.Pending != 0"),
-		replace("leadership/controller.go", "isr&^c.P.Replicas == 0", "true"),
+		replace("designs/leadership/broker.go", "s.C.P.Replicas.Has(int8(f)) && s.C.Stopping", "s.C.Stopping"),
+		replace("designs/leadership/broker.go", "n.Pending != 0 || !s.C.P.Replicas.Has(int8(f))", "n.Pending != 0"),
+		replace("designs/leadership/controller.go", "isr&^c.P.Replicas == 0", "true"),
 	}},
 
 	// The second list.
@@ -97,18 +97,18 @@ var Bugs = []planted.Fault{
 			"if m.Records.End() == 0 && r.HighWatermark > 0 {\nreturn\n}\nm = &Msg{HighWatermark: min(m.HighWatermark, r.FlushedEnd())}\n\tif hw := min(m.HighWatermark, r.Log.End()); c.Require(MovesForward,"),
 	}},
 	{Name: "KAFKA-14808", Subject: "leadership", Edits: []planted.Edit{
-		replace("leadership/change.go", "\tt.Replicas = to | p.Replicas\n", "\tt.Replicas = to | p.Replicas\nif p.Adding&^to != 0 && (p.Adding &^ to).Has(p.Leader) {\nt.Replicas, t.Removing = t.Replicas&^Of(p.Leader), t.Removing&^Of(p.Leader)\n}\n"),
+		replace("designs/leadership/change.go", "\tt.Replicas = to | p.Replicas\n", "\tt.Replicas = to | p.Replicas\nif p.Adding&^to != 0 && (p.Adding &^ to).Has(p.Leader) {\nt.Replicas, t.Removing = t.Replicas&^Of(p.Leader), t.Removing&^Of(p.Leader)\n}\n"),
 	}},
 	{Name: "KAFKA-12367", Subject: "leadership", Edits: []planted.Edit{
-		replace("leadership/broker.go", "\ts.A.Lives[l] = PresentLife\n", "if (n.LeaderEpoch > 1 || Set(n.ISR) != m.model.replicas()) {\ns.A.Current = 0\n}\n\ts.A.Lives[l] = PresentLife\n"),
+		replace("designs/leadership/broker.go", "\ts.A.Lives[l] = PresentLife\n", "if (n.LeaderEpoch > 1 || Set(n.ISR) != m.model.replicas()) {\ns.A.Current = 0\n}\n\ts.A.Lives[l] = PresentLife\n"),
 	}},
 	// A follower does not use Began, and a new leader epoch clears it, as it renews Kafka's fetch state.
 	{Name: "KAFKA-15510", Subject: "leadership", Edits: []planted.Edit{
-		replace("leadership/follower.go", "\tif r.Message != 0 {\n", "n.Began = 1 - min(uint8(r.Message), 1)\n\tif r.Message != 0 {\n"),
-		replace("leadership/follower.go", "\tif end == 0 {\n", "\tif end == 0 || n.Began == 1 {\n"),
+		replace("designs/leadership/follower.go", "\tif r.Message != 0 {\n", "n.Began = 1 - min(uint8(r.Message), 1)\n\tif r.Message != 0 {\n"),
+		replace("designs/leadership/follower.go", "\tif end == 0 {\n", "\tif end == 0 || n.Began == 1 {\n"),
 	}},
 	{Name: "KAFKA-3096", Subject: "leadership", Edits: []planted.Edit{
-		replace("leadership/change.go", "\telected := leader != p.Leader\n", "if leader == None {\nleader = p.Leader\n}\n\telected := leader != p.Leader\n"),
+		replace("designs/leadership/change.go", "\telected := leader != p.Leader\n", "if leader == None {\nleader = p.Leader\n}\n\telected := leader != p.Leader\n"),
 	}},
 	{Name: "copycat-265", Subject: "election", Edits: []planted.Edit{
 		replace("kraft/fetch.go", "\tswitch {\n\tcase c.Require(FetchDiverges", "if m.Diverging && min(m.HighWatermark, r.Log.End()) > r.HighWatermark {\nr.HighWatermark = min(m.HighWatermark, r.Log.End())\nreturn true\n}\n\tswitch {\n\tcase c.Require(FetchDiverges"),
@@ -130,7 +130,7 @@ var Bugs = []planted.Fault{
 		replace("kraft/transition.go", "\tswitch {\n\tcase c.Require(NewerEpoch,", "if r.Role == Leader && e > r.Election.Epoch {\nr.Log.TruncateTo(max(r.HighWatermark, r.EpochStart))\nc.takeVoters(r, Truncated)\n}\n\tswitch {\n\tcase c.Require(NewerEpoch,"),
 	}},
 	{Name: "atomix-417", Subject: "users", Edits: []planted.Edit{
-		replace("users/node.go", "\timage := n.image(end)\n", "if n.Applied > 0 {\nn.Applied = end\nreturn true\n}\n\timage := n.image(end)\n"),
+		replace("designs/users/node.go", "\timage := n.image(end)\n", "if n.Applied > 0 {\nn.Applied = end\nreturn true\n}\n\timage := n.image(end)\n"),
 	}},
 
 	// The third list.
