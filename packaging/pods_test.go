@@ -321,7 +321,6 @@ func TestPodMistakes(t *testing.T) {
 	run(t, "helm", "install", "q", "released-chart", "--set", fmt.Sprint(podValues, ",image.tag=released,dnsCacheSeconds=", shortDNS))
 	r.awaitReady()
 	r.writer = startWriter(r.kubernetes, map[string]client.Dialer{":9093": {}})
-	r.do("wait for three voters", func() { time.Sleep(20 * time.Second) }) // the released probe does not wait for them
 	r.do("repair with OnDelete", r.repairOnDelete)
 	r.do("roll back to the released chart", func() { run(t, "helm", "rollback", "q", "1") })
 	r.do("mistype on the released chart", r.mistype)
@@ -346,7 +345,6 @@ func TestPodOperations(t *testing.T) {
 	run(t, "helm", "install", "q", "released-chart", "--set", podValues+",image.tag=released")
 	r.awaitReady()
 	r.writer = startWriter(r.kubernetes, map[string]client.Dialer{":9093": {}, ":9094": {TLS: r.createCertificates(), Login: login("p")}})
-	r.do("wait for three voters", func() { time.Sleep(40 * time.Second) }) // the released probe does not wait for them
 	r.withBroker(func() { r.do("upgrade the released chart", func() { r.change("--set", "image.tag=current") }) })
 	all := map[string]func(){
 		"upgrade": r.upgrade, "upgrade with a pod Pending": r.upgradeWithPendingPod, "drain": r.drain, "delete all pods": r.deleteAll,

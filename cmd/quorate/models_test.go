@@ -11,7 +11,6 @@ import (
 )
 
 // The short listing names every model that was not generated, so that scripts can search it. -all names all.
-// Neither has a deprecated module.
 func TestModelsListing(t *testing.T) {
 	code, short, stderr := quorate("models")
 	require.Equal(t, exitHolds, code, stderr)

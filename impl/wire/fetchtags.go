@@ -12,8 +12,7 @@ import (
 // window (int8), and the offset (int64) and the preceding epoch (int32) to which the response refers.
 const pipelineTag = nodeTag
 
-// checksumTag is a tagged field in the headers of Fetch requests, with [core.Message].LastChecksum (uint32). Releases up to 0.9
-// skip it.
+// checksumTag is a tagged field in the headers of Fetch requests, with [core.Message].LastChecksum (uint32). Kafka skips it.
 const checksumTag = pipelineTag + 1
 
 // OtherHistory is a leader's error for a Fetch whose last batch differs from its own at that offset and epoch. The code is that of

@@ -60,14 +60,14 @@ func unpack(t *testing.T, name string) (dir string) {
 // The archives have checkpoints of 0.7 and 0.9, of models that have been corrected since. Each is searched from its start, with
 // the reason, and its new checkpoint then resumes like any other.
 func TestCheckpointOfCorrectedModelStartsAgain(t *testing.T) {
-	const flushes, timers = "a flush is now a step of its own", "check-quorum now counts only valid fetches"
+	const flushes, timers = kraft.UnmergedFlushes, "check-quorum now counts only valid fetches"
 	for _, c := range []struct{ release, model, set, reason string }{
 		{"b2690de0", "cluster-id-booting-both", "", clusterid.Correction},
 		{"b2690de0", "pair-snapshot-cluster-id", "", clusterid.Correction},
 		{"c06fe51c", "five-concerns-crash-record", "", flushes},
 		{"c06fe51c", "five-concerns", "crashes=1", flushes},
 		{"c06fe51c", "users-repeat", "", flushes},
-		{"c06fe51c", "timers-prevote", "", timers},
+		{"c06fe51c", "timers-prevote", "", flushes},
 		{"c06fe51c", "timers-failover", "", timers},
 		{"c06fe51c", "creation-reformatted", "", "a founder's refusal is now final"},
 	} {

@@ -43,6 +43,10 @@ func saveFormer(value any, stored func(string) []byte) {
 	binary.NativeEndian.PutUint64(stored("End")[8*r.ID.Index():], uint64(own))
 }
 
+// UnmergedFlushes describes how the models with a crash and a restart have been corrected since 0.9, in the specifications
+// around these replicas.
+const UnmergedFlushes = "a flush is now a step of its own, so that a crash can lose records"
+
 // mergedFlushes is how the constants of a model show [Model.MergeFlush].
 const mergedFlushes = ", writes flushed at once"
 
@@ -56,6 +60,6 @@ func (m *Model) MergedFlushes(constants string) func(stored []contract.Constant)
 		if before, after, ok := strings.Cut(stored[0].Value, mergedFlushes); !ok || before+after != constants {
 			return ""
 		}
-		return "a flush is now a step of its own, so that a crash can lose records"
+		return UnmergedFlushes
 	}
 }

@@ -3,7 +3,9 @@ package timers
 import (
 	"errors"
 	"fmt"
+	"strings"
 
+	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/spec/kraft"
 )
@@ -46,6 +48,17 @@ type Model struct {
 // mergesFlushes reports whether each write is flushed in its own step. Only a restart could show the difference.
 func (m *Model) mergesFlushes() bool { return m.Crashes == 0 || m.StaysDown }
 
+// unflushedWrites is missing from the constants of the checkpoints up to 0.9, whose models all merged their flushes.
+const unflushedWrites = ", unflushed writes"
+
+// superseded implements [contract.Info.Superseded].
+func (m *Model) superseded(stored []contract.Constant) string {
+	if m.mergesFlushes() || len(stored) != 1 || stored[0].Value != strings.Replace(m.constants(), unflushedWrites, "", 1) {
+		return ""
+	}
+	return kraft.UnmergedFlushes
+}
+
 func (m *Model) constants() string {
 	text := fmt.Sprintf("%d voters, pre-vote %t, formed %t, epochs %d, fetch timeout %d, election timeout from %d, lease %d, deadline %d, delays %d of at most %d, missed ticks %d, records %d, crashes %d, stays down %t, cut links %d",
 		m.Voters, m.PreVote, m.Formed, m.Epochs, m.FetchTimeout, m.ElectionTimeout, m.Lease, m.Deadline, m.Delays, m.MaxDelay, m.Drift, m.Records, m.Crashes, m.StaysDown, m.Cuts)
@@ -62,7 +75,7 @@ func (m *Model) constants() string {
 		text += ", a snapshot in transfer"
 	}
 	if !m.mergesFlushes() {
-		text += ", unflushed writes"
+		text += unflushedWrites
 	}
 	return text
 }

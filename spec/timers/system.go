@@ -65,6 +65,7 @@ func newSystem(m *Model, r *Rules) *system {
 	s.info.Bounds, s.info.MaxInFlight = []string{"epochs"}, m.Voters
 	s.info.Sets = m.Sets
 	s.info.Correction = "check-quorum now counts only valid fetches, and a follower that becomes unattached restarts its timer"
+	s.info.Superseded = m.superseded
 	s.info.Budgets = []contract.BudgetInfo{
 		{}, {Name: "client records", Limit: m.Records}, {Name: "crashes", Limit: m.Crashes}, {Name: "cut links", Limit: m.Cuts},
 		{Name: "delays", Limit: m.Delays}, {Name: "missed ticks", Limit: m.Drift}, {Name: "stalls", Limit: m.Stalls},

@@ -5,8 +5,11 @@ import (
 	"go/parser"
 	"go/token"
 	"go/types"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
+	"testing/fstest"
 )
 
 func apiOf(t *testing.T, source string) *api {
@@ -50,6 +53,28 @@ func TestBreaks(t *testing.T) {
 		got := strings.Join(apiOf(t, source(c.current)).breaks(apiOf(t, source(c.released)).features), "\n")
 		if got != c.want {
 			t.Errorf("from %q to %q: got %q, want %q", c.released, c.current, got, c.want)
+		}
+	}
+}
+
+func TestDocumented(t *testing.T) {
+	features := apiOf(t, `func Open() *Node { return nil }; func Unshown() {}; func Gone() {}
+		type Node struct{ Shown, Hidden int }; func (*Node) Close() {}; type Other struct{ Shown int }`).features
+	for imports, want := range map[string]string{
+		"| to open | `p` |": "(*p.Node).Close, p.Node, p.Node comparable, p.Node.Shown, p.Open",
+		"| to open | `q` |": "",
+	} {
+		m, err := readManual(fstest.MapFS{
+			importsPage:          {Data: []byte(importsHeading + imports + "\n\nThe field `Shown` counts.")},
+			"examples/a/main.go": {Data: []byte("p.Open().Close()")},
+			"docs/upgrade.md":    {Data: []byte("p.Gone")},
+			"p/p_test.go":        {Data: []byte("p.Unshown()")},
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.Join(slices.Sorted(maps.Keys(m.documented(features))), ", "); got != want {
+			t.Errorf("with %s: got %q, want %q", imports, got, want)
 		}
 	}
 }

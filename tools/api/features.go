@@ -32,20 +32,18 @@ func qualified(o types.Object) string {
 	return strings.TrimPrefix(o.Pkg().Path(), module) + "." + o.Name()
 }
 
-// load returns the API of the modules in the directories.
-func load(dirs ...string) (*api, error) {
+// load returns the API of the module in a directory.
+func load(dir string) (*api, error) {
+	loaded, err := packages.Load(&packages.Config{Mode: packages.NeedName | packages.NeedTypes, Dir: dir}, "./...")
+	if err != nil {
+		return nil, err
+	}
 	var all []*types.Package
-	for _, dir := range dirs {
-		loaded, err := packages.Load(&packages.Config{Mode: packages.NeedName | packages.NeedTypes, Dir: dir}, "./...")
-		if err != nil {
-			return nil, err
+	for _, p := range loaded {
+		if len(p.Errors) > 0 {
+			return nil, p.Errors[0]
 		}
-		for _, p := range loaded {
-			if len(p.Errors) > 0 {
-				return nil, p.Errors[0]
-			}
-			all = append(all, p.Types)
-		}
+		all = append(all, p.Types)
 	}
 	return describe(all), nil
 }

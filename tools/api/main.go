@@ -1,8 +1,8 @@
-// Api compares the exported Go API with those of the releases. It reads them from files, so it
-// needs neither the repository's history nor a network.
+// Api checks that the Go names which the manual of the last release shows still have their types. It reads them from a
+// file, so it needs neither the repository's history nor a network.
 //
-//	api RELEASE.txt.gz...      report what the checkout in the current directory breaks
-//	api -write RELEASE.txt.gz  record the API of that checkout
+//	api FILE         report what the checkout in the current directory breaks
+//	api -write FILE  record what the manual and the examples of that checkout show
 //
 // A type may move or be renamed if an alias stays. The values of constants and the lengths of
 // arrays are not compared.
@@ -10,58 +10,69 @@ package main
 
 import (
 	"bytes"
-	"compress/gzip"
-	"errors"
 	"flag"
 	"fmt"
-	"io"
 	"log"
 	"maps"
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 )
 
-// modules are the directories of the modules that users import.
-var modules = []string{".", "impl/registry"}
-
 func main() {
 	log.SetFlags(0)
 	log.SetPrefix("api: ")
-	write := flag.String("write", "", "record the API in this `file`")
+	write := flag.Bool("write", false, "record the documented API in the file")
 	flag.Parse()
-	if (*write == "") == (flag.NArg() == 0) {
-		log.Fatal("want either -write FILE, or the API files of the releases to compare with")
+	if flag.NArg() != 1 {
+		log.Fatal("usage: api [-write] FILE")
 	}
-	current, err := load(modules...)
+	current, err := load(".")
 	if err != nil {
 		log.Fatal(err)
 	}
-	if *write != "" {
-		if err := save(*write, current.features); err != nil {
-			log.Fatal(err)
-		}
-		return
+	run := compare
+	if *write {
+		run = record
 	}
-	failed := false
-	for _, name := range flag.Args() {
-		released, err := read(name)
-		if err != nil {
-			log.Fatal(err)
-		}
-		release := strings.TrimSuffix(filepath.Base(name), ".txt.gz")
-		broken := current.breaks(released)
-		for _, line := range broken {
-			fmt.Printf("%s: %s\n", release, line)
-		}
-		fmt.Printf("api: %d of the %d features of release %s are broken\n", len(broken), len(released), release)
-		failed = failed || len(broken) > 0
+	if err := run(flag.Arg(0), current); err != nil {
+		log.Fatal(err)
 	}
-	if failed {
-		log.Fatal("released names must keep working: restore them, as deprecated aliases or forwarders if need be")
+}
+
+func record(file string, current *api) error {
+	m, err := readManual(os.DirFS("."))
+	if err != nil {
+		return err
 	}
+	features := m.documented(current.features)
+	var b bytes.Buffer
+	for _, key := range slices.Sorted(maps.Keys(features)) {
+		fmt.Fprintf(&b, "%s\t%s\n", key, features[key])
+	}
+	return os.WriteFile(file, b.Bytes(), 0o644)
+}
+
+func compare(file string, current *api) error {
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return err
+	}
+	released := map[string]string{}
+	for line := range strings.Lines(string(text)) {
+		key, signature, _ := strings.Cut(strings.TrimSuffix(line, "\n"), "\t")
+		released[key] = signature
+	}
+	broken := current.breaks(released)
+	for _, line := range broken {
+		fmt.Println(line)
+	}
+	fmt.Printf("api: %d of the %d documented features of the last release are broken\n", len(broken), len(released))
+	if len(broken) > 0 {
+		return fmt.Errorf("restore them; or, if users gain, add the step to docs/upgrade.md and remove their lines from %s", file)
+	}
+	return nil
 }
 
 var qualifiedName = regexp.MustCompile(`[\w./-]+\.\w+`)
@@ -83,33 +94,4 @@ func (a *api) breaks(released map[string]string) (broken []string) {
 		}
 	}
 	return broken
-}
-
-func save(name string, features map[string]string) error {
-	var b bytes.Buffer
-	w, _ := gzip.NewWriterLevel(&b, gzip.BestCompression) // the level is valid
-	for _, key := range slices.Sorted(maps.Keys(features)) {
-		fmt.Fprintf(w, "%s\t%s\n", key, features[key])
-	}
-	return errors.Join(w.Close(), os.WriteFile(name, b.Bytes(), 0o644))
-}
-
-func read(name string) (map[string]string, error) {
-	b, err := os.ReadFile(name)
-	if err != nil {
-		return nil, err
-	}
-	r, err := gzip.NewReader(bytes.NewReader(b))
-	if err == nil {
-		b, err = io.ReadAll(r)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", name, err)
-	}
-	features := map[string]string{}
-	for line := range strings.Lines(string(b)) {
-		key, value, _ := strings.Cut(strings.TrimSuffix(line, "\n"), "\t")
-		features[key] = value
-	}
-	return features, nil
 }

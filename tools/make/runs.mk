@@ -33,9 +33,8 @@ chaos: build ## Inject kills, pauses, network faults and full disks for CHAOS se
 	bin/quorate trace check -hidden 0 out/chaos
 	bin/quorate history check out/chaos
 
-RELEASED ?= edb90fb4
+RELEASED ?= 7fd46964
 UPGRADE := out/upgrade
-# The first two releases have no impl/replicated.
 upgrade: build ## Switch three nodes under load between the release (RELEASED) and this version, and validate the run
 	rm -rf $(UPGRADE) out/released && mkdir -p $(UPGRADE) out/released
 	git archive $(RELEASED) | tar -x -C out/released
@@ -43,7 +42,7 @@ upgrade: build ## Switch three nodes under load between the release (RELEASED) a
 	bin/tracegen run -nodes 3 -seconds 20 -crashes 20 -workers 6 -snapshot-bytes 16000 -other $(UPGRADE)/tracegen -out $(UPGRADE)
 	bin/quorate trace check -hidden 0 $(UPGRADE)
 	bin/quorate history check $(UPGRADE)
-	$(if $(filter 2bf5c36 e1c7505,$(RELEASED)),,go test -tags released -count=1 -run TestMixedCluster ./impl/replicated -released $(RELEASED))
+	go test -tags released -count=1 -run TestMixedCluster ./impl/replicated -released $(RELEASED)
 
 defects: build ## Skip each flush, break each core rule, and show which check catches it
 	bin/quorate defects

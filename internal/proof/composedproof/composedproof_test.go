@@ -70,7 +70,7 @@ var withoutMessage = map[string]func(p *composed.Process){
 	"mismatch-wipes": func(p *composed.Process) { p.Node = clusterid.Node{Stage: clusterid.Exited} },
 }
 
-// The solver must refute each mutation of the proof's model, which quorate prove -smt checks.
+// The solver must refute each mutation of the proof's model, which quorate prove checks.
 func TestUnsafeMutationsFailTheProofAndRefinement(t *testing.T) {
 	th, unsafe := theory(t), 0
 	for _, mu := range Mutations() {

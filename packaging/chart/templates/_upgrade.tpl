@@ -7,6 +7,13 @@ Nothing is checked if the pods are replaced by hand, or if none is ready: there 
 {{- with .chart }}
 {{- $name := include "kraftd.name" . }}
 {{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- range dig "spec" "template" "spec" "containers" list $live }}
+{{- range .envFrom }}
+{{- if eq (dig "configMapRef" "name" "" .) $name }}
+{{- fail (printf "the pods read the ConfigMap %s of a chart before 0.5, which this upgrade would delete under them: upgrade to the chart of 0.11 first" $name) }}
+{{- end }}
+{{- end }}
+{{- end }}
 {{- $defaulted := dig "spec" "updateStrategy" "rollingUpdate" nil $live }}
 {{- if and $defaulted (eq (toString .Values.updateStrategy) "OnDelete") (semverCompare ">=4.0.0-0" .Capabilities.HelmVersion.Version) }}
 {{- fail (printf "Kubernetes has added a field that excludes OnDelete, and Helm 4 cannot remove it. This command does, and restarts no pod: kubectl patch statefulset %s -n %s -p '{\"spec\":{\"updateStrategy\":{\"rollingUpdate\":null}}}'" $name .Release.Namespace) }}
@@ -35,8 +42,7 @@ Nothing is checked if the pods are replaced by hand, or if none is ready: there 
 
 {{/* During a rollout, old and new pods must each serve the listener that the others connect to. */}}
 {{- define "kraftd.checkListeners" }}
-{{- /* Earlier charts have their settings in a ConfigMap. */}}
-{{- $before := dig "data" dict (lookup "v1" "ConfigMap" .chart.Release.Namespace (include "kraftd.name" .chart)) }}
+{{- $before := dict }}
 {{- range (first .live.spec.template.spec.containers).env }}{{ $_ := set $before .name (toString .value) }}{{ end }}
 {{- $old := include "kraftd.served" $before | splitList "," }}
 {{- $new := include "kraftd.served" (include "kraftd.settings" .chart | fromYaml) | splitList "," }}
