@@ -2,6 +2,7 @@ package kraftproof
 
 import (
 	"maps"
+	"math/rand/v2"
 	"slices"
 	"testing"
 
@@ -201,14 +202,39 @@ func TestHarmlessRulesRefine(t *testing.T) {
 	}
 }
 
-// In this walk, a follower gets a chunk, and is then told of another leader of the same epoch. Chunks from both would make a
-// damaged snapshot, which no real run can have.
+// A follower gets a chunk, and is then told of another leader of the same epoch. Chunks from both would make a damaged
+// snapshot, which no real run can have.
 func TestChunksOfAnEpochHaveOneSender(t *testing.T) {
-	r := &Refinement{Taken: map[string]int{}, Extent: &Extent{}}
-	w := newWalk(theory(t), kraft.Variant{}, r, 1, 2839)
-	w.run()
-	assert.Empty(t, r.Failure)
-	assert.NotZero(t, w.chunkEpoch, "the walk no longer receives a chunk")
+	const follower, first, second kraft.ID = 1, 2, 3
+	model := &kraft.Model{Name: Generated.Name, Voters: 3, Epochs: 10, Snapshots: 1, Parts: 2}
+	result := &Refinement{Taken: map[string]int{}, Extent: &Extent{}}
+	w := &walk{watcher: newWatcher(theory(t), model, kraft.Variant{}, result), random: rand.New(rand.NewPCG(1, 1))}
+	w.replica = kraft.NewLargeReplica(follower, 0)
+	r, snapshot := &w.replica, kraft.Snapshot{End: 2, Epoch: 1}
+	r.Role, r.Election, r.Fetching.Snapshot = kraft.Follower, kraft.Election{Epoch: 2, Leader: first}, snapshot
+
+	chunk := &kraft.Msg{Kind: kraft.FetchSnapshot, Response: true, Src: first, Dst: follower, Epoch: 2, Leader: first, Snapshot: snapshot, Size: 2, Bytes: 1}
+	w.System.Deliver(r, chunk, &w.steps)
+	require.Len(t, w.steps.List, 1)
+	w.received, w.weights[kraft.ActionHandleFetchSnapshotResponse] = []*kraft.Msg{chunk}, 1
+	w.advance(false)
+	require.Empty(t, result.Failure)
+	require.EqualValues(t, 1, r.Fetching.Position)
+
+	// About half of the messages are chunks of the replica's epoch.
+	senders := func() map[kraft.ID]bool {
+		found := map[kraft.ID]bool{}
+		for range 1000 {
+			if m := w.message(); m.Kind == kraft.FetchSnapshot && m.Response && m.Epoch == r.Election.Epoch {
+				found[m.Src] = true
+			}
+		}
+		return found
+	}
+	r.Election.Leader = second
+	assert.Equal(t, map[kraft.ID]bool{first: true}, senders())
+	r.Election.Epoch++
+	assert.Contains(t, senders(), second, "the leader of a later epoch may continue the transfer")
 }
 
 // Too few walks are reported, and do not count as a pass.
