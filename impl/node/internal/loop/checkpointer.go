@@ -50,7 +50,7 @@ func (l *Loop) CheckpointError() error {
 // not flushed must not count: the next start would take its absence for damage.
 func (c *checkpointer) saveCommitted(l *Loop) error {
 	s := l.state.Load()
-	below := min(s.HighWatermark, s.Flushed)
+	below := min(s.Committed, s.Flushed) // a new leader has no high watermark, but knows the earlier commits
 	if below <= c.committed {
 		return nil
 	}
