@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/impl/node/loopback"
+	"github.com/quorate/quorate/internal/simulation/virtual"
 )
 
 // lead moves the leadership to a node.
@@ -56,7 +57,7 @@ func TestLeaderHasOldAddressInLog(t *testing.T) {
 				old.Kill()
 			}
 			if name == silent {
-				c.tune = func(cfg *Config) { cfg.Dial = silentAt(oldAddr) }
+				c.tune = func(cfg *Config) { cfg.Dial = silentAt(t, oldAddr) }
 			}
 			c.lead(1)
 			c.start(2)
@@ -83,40 +84,37 @@ func TestJoinAfterLeaderMoved(t *testing.T) {
 }
 
 // silentAt returns a dialer for which an address never responds.
-func silentAt(silent string) func(context.Context, string, string) (net.Conn, error) {
+func silentAt(t testing.TB, silent string) func(context.Context, string, string) (net.Conn, error) {
 	return func(ctx context.Context, network, addr string) (net.Conn, error) {
 		if addr == silent {
 			<-ctx.Done()
 			return nil, ctx.Err()
 		}
-		return new(net.Dialer).DialContext(ctx, network, addr)
+		return virtual.Host(t).Dial(ctx, network, addr)
 	}
 }
 
 // Only the voter that stays can be elected, and its configuration lacks the other's new address.
 func TestOneOfTwoVotersMoves(t *testing.T) {
 	t.Parallel()
-	c := newDynamicCluster(t, 2)
-	old := slices.Clone(c.addrs)
-	c.start(0)
-	c.start(1)
-	c.add(1)
-	c.agree(c.key(0), c.key(1))
-	for {
+	virtual.Test(t, func(t *testing.T) {
+		c := newDynamicCluster(t, 2)
+		old := slices.Clone(c.addrs)
+		c.start(0)
+		c.start(1)
+		c.add(1)
+		c.agree(c.key(0), c.key(1))
 		c.lead(0)
 		moving := c.nodes[1]
 		c.kill(1)
 		_, _, err := c.nodes[0].Propose(t.Context(), [][]byte{[]byte("makes the log longer")})
 		require.Error(t, err)
-		if c.nodes[0].State().LogEnd > moving.State().LogEnd {
-			break
-		}
-		c.start(1) // the leader resigned too early
-	}
-	c.kill(0)
-	c.addrs[1] = loopback.Addr(t)
-	c.tune = func(cfg *Config) { cfg.Bootstrap, cfg.Dial = old, silentAt(old[1]) }
-	c.start(0)
-	c.start(1)
-	c.propose("a")
+		require.Greater(t, c.nodes[0].State().LogEnd, moving.State().LogEnd)
+		c.kill(0)
+		c.addrs[1] = loopback.Addr(t)
+		c.tune = func(cfg *Config) { cfg.Bootstrap, cfg.Dial = old, silentAt(t, old[1]) }
+		c.start(0)
+		c.start(1)
+		c.propose("a")
+	})
 }

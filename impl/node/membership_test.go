@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/impl/node/loopback"
 	"github.com/quorate/quorate/impl/snapshot"
 	"github.com/quorate/quorate/impl/wire"
+	"github.com/quorate/quorate/internal/simulation/virtual"
 	"github.com/quorate/quorate/traces"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -125,7 +126,7 @@ func writeVoters(t testing.TB, dir string, set ...log.Voter) {
 func (c *dynamicCluster) start(i int) *Node {
 	cfg := Config{
 		ID: c.key(i).ID, Directory: c.key(i).Directory, Dir: c.path(i), Listen: c.addrs[i], Bootstrap: slices.Clone(c.addrs), ClusterID: "test", AutoJoin: c.join,
-		Core: core.Config{ElectionTimeout: 150, FetchTimeout: 300, ElectionBackoffMax: 100, RequestTimeout: 1000},
+		Core: core.Config{ElectionTimeout: 150, FetchTimeout: 300, ElectionBackoffMax: 100, RequestTimeout: 1000}, Host: virtual.Host(c.t),
 	}
 	if c.tune != nil {
 		c.tune(&cfg)

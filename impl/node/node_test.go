@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/impl/quorumstate"
 	"github.com/quorate/quorate/impl/wire"
 	"github.com/quorate/quorate/internal/shared/testlevel"
+	"github.com/quorate/quorate/internal/simulation/virtual"
 	"github.com/quorate/quorate/traces/event"
 	"github.com/stretchr/testify/require"
 )
@@ -26,7 +27,8 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// cluster is an in-process quorum whose nodes communicate over loopback.
+// cluster is an in-process quorum whose nodes communicate over loopback. A test that needs a certain leader, epoch or order
+// of events creates it in [virtual.Test].
 type cluster struct {
 	t      testing.TB
 	voters []Voter
@@ -40,10 +42,11 @@ func newCluster(t testing.TB, size int, trace bool, adjust func(*Config)) *clust
 	c := &cluster{t: t, dir: t.TempDir(), trace: trace, nodes: make([]*Node, size), adjust: adjust}
 	listeners := make([]net.Listener, size)
 	for i := range size {
-		l, err := net.Listen("tcp", loopback.Addr(t))
+		addr := loopback.Addr(t)
+		l, err := virtual.Host(t).Listen(addr)
 		require.NoError(t, err)
 		listeners[i] = l
-		c.voters = append(c.voters, Voter{ID: core.ReplicaID(i + 1), Addr: l.Addr().String()})
+		c.voters = append(c.voters, Voter{ID: core.ReplicaID(i + 1), Addr: addr})
 	}
 	for i := range size {
 		c.startOn(i, listeners[i])
@@ -103,7 +106,7 @@ func (c *cluster) settle() (leader int) {
 
 func (c *cluster) config(i int) Config {
 	cfg := Config{
-		ID: c.voters[i].ID, Dir: filepath.Join(c.dir, fmt.Sprint(i+1)), Voters: c.voters, ClusterID: "test",
+		ID: c.voters[i].ID, Dir: filepath.Join(c.dir, fmt.Sprint(i+1)), Voters: c.voters, ClusterID: "test", Host: virtual.Host(c.t),
 		Core: core.Config{ElectionTimeout: 150, FetchTimeout: 300, ElectionBackoffMax: 100, RequestTimeout: 1000},
 	}
 	if c.trace {
@@ -124,7 +127,7 @@ func (c *cluster) startOn(i int, l net.Listener) {
 }
 
 func (c *cluster) start(i int) {
-	l, err := net.Listen("tcp", c.voters[i].Addr)
+	l, err := virtual.Host(c.t).Listen(c.voters[i].Addr)
 	require.NoError(c.t, err)
 	c.startOn(i, l)
 }
@@ -289,18 +292,20 @@ func (c *cluster) checkTraces() {
 
 func TestGracefulClose(t *testing.T) {
 	t.Parallel()
-	// Without the fix for KAFKA-20895, a follower may reject the successor's pre-vote, and both then wait for their
-	// fetch timeouts.
-	c := newSteadyCluster(t, 3, false, func(cfg *Config) { cfg.Core.GrantPreVoteAfterEnd = true })
-	c.append("a")
-	c.converge()
-	leader := c.leader()
-	began := time.Now()
-	require.NoError(t, c.nodes[leader].Close())
-	c.nodes[leader] = nil
-	c.append("b")
-	// The other voters were notified, so they did not wait for their fetch timeouts.
-	require.Less(t, time.Since(began), steadyFetchTimeout*time.Millisecond)
+	virtual.Test(t, func(t *testing.T) {
+		// Without the fix for KAFKA-20895, a follower may reject the successor's pre-vote, and both then wait for their
+		// fetch timeouts.
+		c := newSteadyCluster(t, 3, false, func(cfg *Config) { cfg.Core.GrantPreVoteAfterEnd = true })
+		c.append("a")
+		c.converge()
+		leader := c.leader()
+		began := time.Now()
+		require.NoError(t, c.nodes[leader].Close())
+		c.nodes[leader] = nil
+		c.append("b")
+		// The other voters were notified, so they did not wait for their fetch timeouts.
+		require.Less(t, time.Since(began), steadyFetchTimeout*time.Millisecond)
+	})
 }
 
 func TestSingleVoter(t *testing.T) {

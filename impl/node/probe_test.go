@@ -19,6 +19,7 @@ import (
 	"github.com/quorate/quorate/impl/node/loopback"
 	"github.com/quorate/quorate/impl/sasl"
 	"github.com/quorate/quorate/impl/wire"
+	"github.com/quorate/quorate/internal/simulation/virtual"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -40,29 +41,31 @@ func requireTrouble(t *testing.T, n *Node, texts ...string) {
 // One of three nodes has a different cluster id. It reports both ids, and the other two elect a leader.
 func TestOtherCluster(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t, 3, false, func(cfg *Config) {
-		if cfg.ID == 3 {
-			cfg.ClusterID, cfg.Properties = "tset", "d/meta.properties"
-		} else {
-			cfg.Core.FetchTimeout = never
-		}
-	})
-	requireTrouble(t, c.nodes[2], fmt.Sprintf("Node 1 at %s, node 2 at %s: belongs to cluster test, while this node is of cluster tset (d/meta.properties)",
-		c.voters[0].Addr, c.voters[1].Addr))
-	c.append("a")
-	leader := c.leader()
-	require.Empty(t, c.nodes[leader].Trouble())
-	require.Positive(t, c.nodes[1-leader].loop.LastContact(), "the follower hears from its leader")
+	virtual.Test(t, func(t *testing.T) {
+		c := newCluster(t, 3, false, func(cfg *Config) {
+			if cfg.ID == 3 {
+				cfg.ClusterID, cfg.Properties = "tset", "d/meta.properties"
+			} else {
+				cfg.Core.FetchTimeout = never
+			}
+		})
+		requireTrouble(t, c.nodes[2], fmt.Sprintf("Node 1 at %s, node 2 at %s: belongs to cluster test, while this node is of cluster tset (d/meta.properties)",
+			c.voters[0].Addr, c.voters[1].Addr))
+		c.append("a")
+		leader := c.leader()
+		require.Empty(t, c.nodes[leader].Trouble())
+		require.Positive(t, c.nodes[1-leader].loop.LastContact(), "the follower hears from its leader")
 
-	// DescribeQuorum on that node returns the same explanation, and the node's voter set.
-	r, err := c.nodes[leader].Ask(context.Background(), c.voters[2].Addr, wire.DescribeQuorumRequest())
-	require.NoError(t, err)
-	p := r.(*kmsg.DescribeQuorumResponse).Topics[0].Partitions[0]
-	require.EqualValues(t, core.NotLeaderOrFollower, p.ErrorCode)
-	require.Equal(t, c.nodes[2].Trouble(), *p.ErrorMessage)
-	require.Len(t, p.CurrentVoters, 3)
-	require.EqualValues(t, -1, p.CurrentVoters[0].LogEndOffset)
-	require.EqualValues(t, 0, p.CurrentVoters[2].LogEndOffset)
+		// DescribeQuorum on that node returns the same explanation, and the node's voter set.
+		r, err := c.nodes[leader].Ask(context.Background(), c.voters[2].Addr, wire.DescribeQuorumRequest())
+		require.NoError(t, err)
+		p := r.(*kmsg.DescribeQuorumResponse).Topics[0].Partitions[0]
+		require.EqualValues(t, core.NotLeaderOrFollower, p.ErrorCode)
+		require.Equal(t, c.nodes[2].Trouble(), *p.ErrorMessage)
+		require.Len(t, p.CurrentVoters, 3)
+		require.EqualValues(t, -1, p.CurrentVoters[0].LogEndOffset)
+		require.EqualValues(t, 0, p.CurrentVoters[2].LogEndOffset)
+	})
 }
 
 // A follower whose leader has failed still names that leader, and reports unresponsive peers until one responds.

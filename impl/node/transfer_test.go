@@ -1,8 +1,10 @@
 package node
 
 import (
+	"context"
 	"fmt"
 	"io"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -12,19 +14,23 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/snapshot"
-	"github.com/quorate/quorate/internal/shared/proxy"
+	"github.com/quorate/quorate/internal/simulation/virtual"
 	"github.com/quorate/quorate/traces/event"
 	"github.com/stretchr/testify/require"
 )
 
-// cuttingProxy is a proxy that cuts each connection after some bytes of responses.
-func cuttingProxy(t testing.TB, to string, after int64) (addr string, cuts *atomic.Int64) {
-	cuts = new(atomic.Int64)
-	return proxy.StartTest(t, to, proxy.Pipes(nil, func(client io.Writer, server io.Reader) {
-		if n, _ := io.CopyN(client, server, after); n == after {
-			cuts.Add(1)
-		}
-	})).Addr, cuts
+// cutConn is a connection that breaks after some bytes of responses.
+type cutConn struct {
+	net.Conn
+	left io.LimitedReader
+	cuts *atomic.Int64
+}
+
+func (c *cutConn) Read(b []byte) (int, error) {
+	if c.left.N == 0 {
+		c.cuts.Add(1)
+	}
+	return c.left.Read(b)
 }
 
 // A follower that has lost its disk or is far behind recovers from the leader's snapshot, for any chunk and
@@ -50,21 +56,20 @@ func TestFetchSnapshot(t *testing.T) {
 		}
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
-			fetchSnapshot(t, test.value, test.chunk, test.cut, test.wiped)
+			virtual.Test(t, func(t *testing.T) { fetchSnapshot(t, test.value, test.chunk, test.cut, test.wiped) })
 		})
 	}
 }
 
 func fetchSnapshot(t *testing.T, value int, chunk int32, cut int64, wiped bool) {
 	const lost = 2 // index of the lost node
-	var proxies []Voter
+	var dialOfLost func(ctx context.Context, network, addr string) (net.Conn, error)
 	of, adjust := journals(3, func(cfg *Config) {
 		cfg.Core.MaxSnapshotBytes = chunk
-		cfg.Core.ElectionTimeout, cfg.Core.FetchTimeout = 400, 800 // slow machines
 		cfg.Snapshots = snapshot.Policy{MaxBytes: int64(8 * value)}
 		cfg.Retention = snapshot.Retention{MaxBytes: 1, MaxMs: -1}
-		if cfg.ID == lost+1 && proxies != nil {
-			cfg.Voters = proxies
+		if cfg.ID == lost+1 {
+			cfg.Dial = dialOfLost
 		}
 	})
 	c := newCluster(t, 3, true, adjust)
@@ -86,14 +91,14 @@ func fetchSnapshot(t *testing.T, value int, chunk int32, cut int64, wiped bool) 
 	if wiped {
 		require.NoError(t, os.RemoveAll(filepath.Join(c.dir, fmt.Sprint(lost+1))))
 	}
-	var cuts []*atomic.Int64
+	var cuts atomic.Int64
 	if cut > 0 {
-		for i, v := range c.voters {
-			addr, count := v.Addr, new(atomic.Int64)
-			if i != lost {
-				addr, count = cuttingProxy(t, v.Addr, cut)
+		dialOfLost = func(ctx context.Context, network, addr string) (net.Conn, error) {
+			conn, err := virtual.Host(t).Dial(ctx, network, addr)
+			if err != nil {
+				return nil, err
 			}
-			proxies, cuts = append(proxies, Voter{ID: v.ID, Addr: addr}), append(cuts, count)
+			return &cutConn{conn, io.LimitedReader{R: conn, N: cut}, &cuts}, nil
 		}
 	}
 	c.start(lost)
@@ -105,7 +110,7 @@ func fetchSnapshot(t *testing.T, value int, chunk int32, cut int64, wiped bool) 
 	add(2)
 	require.Eventually(t, hasAll, time.Minute, time.Millisecond)
 	if cut > 0 {
-		require.Positive(t, cuts[0].Load()+cuts[1].Load())
+		require.Positive(t, cuts.Load())
 	}
 	for i := range c.nodes {
 		c.kill(i)

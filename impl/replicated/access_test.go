@@ -2,40 +2,35 @@ package replicated_test
 
 import (
 	"context"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/node/tlstest"
 	"github.com/quorate/quorate/impl/replicated"
+	"github.com/quorate/quorate/internal/simulation/virtual"
 	"github.com/stretchr/testify/require"
 )
 
 // A node with a trusted certificate joins only if SuperUsers lists it.
 func TestSuperUsers(t *testing.T) {
 	t.Parallel()
-	authority := tlstest.NewAuthority(t, "ca")
-	config := func(id int, name string, join ...string) replicated.Config {
-		key, chain := authority.Issue(name, "127.0.0.1")
-		return replicated.Config{
-			ID: id, Bootstrap: join == nil, Join: join, SuperUsers: []string{"User:CN=member,O=Quorate"},
-			TLS: must(node.NewTLS(node.TLSConfig{Key: key, Chain: chain, Authorities: authority.PEM, ClientAuth: node.ClientAuthRequired})),
+	virtual.Test(t, func(t *testing.T) {
+		authority := tlstest.NewAuthority(t, "ca")
+		config := func(id int, name string, join ...string) replicated.Config {
+			key, chain := authority.Issue(name, "127.0.0.1")
+			return replicated.Config{
+				ID: id, Bootstrap: join == nil, Join: join, SuperUsers: []string{"User:CN=member,O=Quorate"},
+				TLS: must(node.NewTLS(node.TLSConfig{Key: key, Chain: chain, Authorities: authority.PEM, ClientAuth: node.ClientAuthRequired})),
+			}
 		}
-	}
-	first := open(t, config(0, "member"))
-	require.Eventually(t, func() bool { // on a busy machine, the context may end before the refusal arrives
+		first := open(t, config(0, "member"))
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		n, err := replicated.Open(ctx, complete(t, config(1, "other", first.cfg.Addr)))
-		if err == nil {
-			n.Close()
-			return false
-		}
-		t.Log(err)
-		return strings.Contains(err.Error(), "CLUSTER_AUTHORIZATION_FAILED")
-	}, time.Minute, time.Millisecond)
-	require.Equal(t, []int{0}, voterIDs(first))
-	second := open(t, config(1, "member", first.cfg.Addr))
-	require.Equal(t, "1", string(must(second.Apply(testContext(t), []byte("1")))))
+		_, err := replicated.Open(ctx, complete(t, config(1, "other", first.cfg.Addr)))
+		require.ErrorContains(t, err, "CLUSTER_AUTHORIZATION_FAILED")
+		require.Equal(t, []int{0}, voterIDs(first))
+		second := open(t, config(1, "member", first.cfg.Addr))
+		require.Equal(t, "1", string(must(second.Apply(testContext(t), []byte("1")))))
+	})
 }

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/replicated"
+	"github.com/quorate/quorate/internal/simulation/virtual"
 	"github.com/stretchr/testify/require"
 )
 
@@ -172,47 +173,50 @@ func trim(t *testing.T, n *member) {
 
 func TestDiskMachineIsCopied(t *testing.T) {
 	t.Parallel()
-	ctx, d := testContext(t), []*database{newDatabase(), newDatabase(), newDatabase()}
-	d[0].now.Padding = strings.Repeat("x", 2500<<10) // several chunks
-	d[0].failSnapshotWrite = true
-	first := open(t, replicated.Config{Bootstrap: true, Machine: d[0]})
-	session := must(first.NewSession(ctx))
-	must(first.ApplyOnce(ctx, session, 1, []byte("5")))
-	trim(t, first)
-	late := must(first.NewSession(ctx))
-	must(first.ApplyOnce(ctx, late, 1, []byte("2"))) // after the checkpoint, so the copy must bring its result
+	virtual.Test(t, func(t *testing.T) {
+		ctx, d := testContext(t), []*database{newDatabase(), newDatabase(), newDatabase()}
+		d[0].now.Padding = strings.Repeat("x", 2500<<10) // several chunks
+		d[0].failSnapshotWrite = true
+		first := open(t, replicated.Config{Bootstrap: true, Machine: d[0]})
+		session := must(first.NewSession(ctx))
+		must(first.ApplyOnce(ctx, session, 1, []byte("5")))
+		trim(t, first)
+		late := must(first.NewSession(ctx))
+		must(first.ApplyOnce(ctx, late, 1, []byte("2"))) // after the checkpoint, so the copy must bring its result
 
-	second := open(t, replicated.Config{ID: 1, Join: []string{first.cfg.Addr}, Machine: d[1]})
-	third := open(t, replicated.Config{ID: 2, Join: []string{first.cfg.Addr}, Machine: d[2]})
-	require.Eventually(t, func() bool { return second.TransferLeadership(ctx, 1) == nil }, time.Minute, time.Millisecond)
-	require.Equal(t, "5", string(must(second.ApplyOnce(ctx, session, 1, nil))))
-	require.Equal(t, "7", string(must(second.ApplyOnce(ctx, late, 1, nil))))
-	require.Empty(t, must(filepath.Glob(filepath.Join(second.cfg.Dir, "state", "*"))))
+		second := open(t, replicated.Config{ID: 1, Join: []string{first.cfg.Addr}, Machine: d[1]})
+		third := open(t, replicated.Config{ID: 2, Join: []string{first.cfg.Addr}, Machine: d[2]})
+		require.Eventually(t, func() bool { return second.TransferLeadership(ctx, 1) == nil }, time.Minute, time.Millisecond)
+		require.Equal(t, "5", string(must(second.ApplyOnce(ctx, session, 1, nil))))
+		require.Equal(t, "7", string(must(second.ApplyOnce(ctx, late, 1, nil))))
+		require.Empty(t, must(filepath.Glob(filepath.Join(second.cfg.Dir, "state", "*"))))
 
-	// A voter that is behind the log catches up although nothing can commit without it.
-	require.NoError(t, third.Close())
-	must(second.Apply(ctx, []byte("1")))
-	trim(t, second)
-	require.NoError(t, first.Close())
-	require.NoError(t, second.Close())
-	second, third = reopen(t, second.cfg, d[1]), reopen(t, third.cfg, d[2])
-	require.Equal(t, "8", string(must(third.Query(ctx, nil))))
+		// A voter that is behind the log catches up although nothing can commit without it.
+		require.NoError(t, third.Close())
+		must(second.Apply(ctx, []byte("1")))
+		time.Sleep(time.Minute) // a leader keeps its log for a follower that has just stopped
+		trim(t, second)
+		require.NoError(t, first.Close())
+		require.NoError(t, second.Close())
+		second, third = reopen(t, second.cfg, d[1]), reopen(t, third.cfg, d[2])
+		require.Equal(t, "8", string(must(third.Query(ctx, nil))))
 
-	backup := t.TempDir()
-	require.NoError(t, third.Backup(ctx, backup))
-	must(third.Apply(ctx, []byte("100")))
-	must(third.Query(ctx, nil))
-	require.NoError(t, third.Close())
-	require.NoError(t, second.Close())
-	require.Equal(t, []int{1, 2}, []int{d[1].restores, d[2].restores})
-	require.Len(t, d[2].now.Padding, len(d[0].now.Padding))
+		backup := t.TempDir()
+		require.NoError(t, third.Backup(ctx, backup))
+		must(third.Apply(ctx, []byte("100")))
+		must(third.Query(ctx, nil))
+		require.NoError(t, third.Close())
+		require.NoError(t, second.Close())
+		require.Equal(t, []int{1, 2}, []int{d[1].restores, d[2].restores})
+		require.Len(t, d[2].now.Padding, len(d[0].now.Padding))
 
-	restored := open(t, replicated.Config{Restore: backup, Machine: newDatabase()})
-	require.Equal(t, "7", string(must(restored.ApplyOnce(ctx, late, 1, nil))))
-	require.Equal(t, "9", string(must(restored.Apply(ctx, []byte("1")))))
-	refused(t, replicated.Config{Restore: backup, Machine: d[2]}, "already has index")
-	refused(t, replicated.Config{Restore: first.cfg.Dir, Machine: d[2]}, "but the log in")
-	require.Equal(t, "109", string(must(open(t, replicated.Config{Restore: third.cfg.Dir, Machine: d[2]}).Apply(ctx, []byte("1")))))
+		restored := open(t, replicated.Config{Restore: backup, Machine: newDatabase()})
+		require.Equal(t, "7", string(must(restored.ApplyOnce(ctx, late, 1, nil))))
+		require.Equal(t, "9", string(must(restored.Apply(ctx, []byte("1")))))
+		refused(t, replicated.Config{Restore: backup, Machine: d[2]}, "already has index")
+		refused(t, replicated.Config{Restore: first.cfg.Dir, Machine: d[2]}, "but the log in")
+		require.Equal(t, "109", string(must(open(t, replicated.Config{Restore: third.cfg.Dir, Machine: d[2]}).Apply(ctx, []byte("1")))))
+	})
 }
 
 // snapshotSizes returns the sizes of a node's snapshot files.
@@ -296,30 +300,32 @@ func TestSwitchToDiskMachine(t *testing.T) {
 
 func TestLeadersAndLags(t *testing.T) {
 	t.Parallel()
-	ctx := testContext(t)
-	all, machines := faultyCluster(t)
-	machines[2].hang(t, "Apply")
-	must(all[0].Apply(ctx, []byte("1")))
-	for leader := range all[2].Leaders(ctx) { // also at a node whose machine is stuck
-		if leader == 1 {
-			break
+	virtual.Test(t, func(t *testing.T) {
+		ctx := testContext(t)
+		all, machines := faultyCluster(t)
+		machines[2].hang(t, "Apply")
+		must(all[0].Apply(ctx, []byte("1")))
+		for leader := range all[2].Leaders(ctx) { // also at a node whose machine is stuck
+			if leader == 1 {
+				break
+			}
+			if leader >= 0 {
+				require.Eventually(t, func() bool { return all[0].TransferLeadership(ctx, 1) == nil }, time.Minute, time.Millisecond)
+			}
 		}
-		if leader >= 0 {
-			require.Eventually(t, func() bool { return all[0].TransferLeadership(ctx, 1) == nil }, time.Minute, time.Millisecond)
+		require.NoError(t, ctx.Err())
+		awaitTrouble(t, all[2], "Apply")
+		require.NoError(t, all[0].Close())
+		for range all[0].Leaders(ctx) {
+			t.Fatal("a stopped node has a leader")
 		}
-	}
-	require.NoError(t, ctx.Err())
-	awaitTrouble(t, all[2], "Apply")
-	require.NoError(t, all[0].Close())
-	for range all[0].Leaders(ctx) {
-		t.Fatal("a stopped node has a leader")
-	}
-	must(all[1].Query(ctx, nil))
-	lags := must(all[1].Lags(ctx))
-	require.Error(t, lags[0].Err)
-	require.EqualValues(t, []int64{-1, 0}, []int64{lags[0].Records, lags[1].Records})
-	require.Positive(t, lags[2].Records)
-	require.Contains(t, lags[2].Trouble, "Apply")
+		must(all[1].Query(ctx, nil))
+		lags := must(all[1].Lags(ctx))
+		require.Error(t, lags[0].Err)
+		require.EqualValues(t, []int64{-1, 0}, []int64{lags[0].Records, lags[1].Records})
+		require.Positive(t, lags[2].Records)
+		require.Contains(t, lags[2].Trouble, "Apply")
+	})
 }
 
 // A database that is ahead of every log would skip new commands.

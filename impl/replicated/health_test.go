@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/replicated"
+	"github.com/quorate/quorate/internal/simulation/virtual"
 	"github.com/stretchr/testify/require"
 )
 
@@ -98,62 +99,71 @@ func TestStuckLeaderHandsOver(t *testing.T) {
 	for _, method := range []string{"Apply", "Query", "Snapshot"} {
 		t.Run(method, func(t *testing.T) {
 			t.Parallel()
-			ctx := testContext(t)
-			all, machines := faultyCluster(t)
-			entered, release := machines[0].hang(t, method)
-			calling, cancel := context.WithCancel(ctx)
-			go func() { <-entered; cancel() }()
-			var err error
-			switch method {
-			case "Apply":
-				_, err = all[0].Apply(calling, []byte("0"))
-			case "Query":
-				_, err = all[0].Query(calling, nil)
-			case "Snapshot":
-				err = all[0].Snapshot(calling)
-			}
-			require.ErrorIs(t, err, context.Canceled)
+			test := func(t *testing.T) {
+				ctx := testContext(t)
+				all, machines := faultyCluster(t)
+				entered, release := machines[0].hang(t, method)
+				calling, cancel := context.WithCancel(ctx)
+				go func() { <-entered; cancel() }()
+				var err error
+				switch method {
+				case "Apply":
+					_, err = all[0].Apply(calling, []byte("0"))
+				case "Query":
+					_, err = all[0].Query(calling, nil)
+				case "Snapshot":
+					err = all[0].Snapshot(calling)
+				}
+				require.ErrorIs(t, err, context.Canceled)
 
-			// Commands complete once, also those of the stuck node.
-			for i, f := range []*replicated.Future{all[0].Submit(ctx, []byte("1")), all[1].Submit(ctx, []byte("1"))} {
-				require.Contains(t, "12", string(must(f.Result())), i)
-			}
-			require.Equal(t, "2", string(must(all[2].Query(ctx, nil))))
-			awaitTrouble(t, all[0], "is in a call of "+method)
-			_, err = all[0].Query(briefly(t), nil)
-			require.ErrorIs(t, err, context.DeadlineExceeded)
-			_, err = all[0].QueryStale(nil)
-			require.ErrorIs(t, err, replicated.ErrBusy)
+				// Commands complete once, also those of the stuck node.
+				for i, f := range []*replicated.Future{all[0].Submit(ctx, []byte("1")), all[1].Submit(ctx, []byte("1"))} {
+					require.Contains(t, "12", string(must(f.Result())), i)
+				}
+				require.Equal(t, "2", string(must(all[2].Query(ctx, nil))))
+				awaitTrouble(t, all[0], "is in a call of "+method)
+				_, err = all[0].Query(briefly(t), nil)
+				require.ErrorIs(t, err, context.DeadlineExceeded)
+				_, err = all[0].QueryStale(nil)
+				require.ErrorIs(t, err, replicated.ErrBusy)
 
-			release()
-			require.Equal(t, "2", string(must(all[0].Query(ctx, nil))))
-			awaitTrouble(t, all[0], "")
+				release()
+				require.Equal(t, "2", string(must(all[0].Query(ctx, nil))))
+				awaitTrouble(t, all[0], "")
+			}
+			if method == "Query" { // it holds a sync.RWMutex, and a virtual clock stops while a goroutine waits for that
+				test(t)
+			} else {
+				virtual.Test(t, test)
+			}
 		})
 	}
 }
 
 func TestOperationsDoNotWaitForMachines(t *testing.T) {
 	t.Parallel()
-	ctx := testContext(t)
-	all, machines := faultyCluster(t)
-	for _, m := range machines {
-		m.hang(t, "Apply")
-	}
-	all[1].Submit(ctx, []byte("1"))
-	for _, n := range all {
-		awaitTrouble(t, n, "is in a call of Apply")
-	}
-	require.Eventually(t, func() bool { return all[2].TransferLeadership(ctx, 1) == nil }, time.Minute, time.Millisecond)
-	require.NoError(t, all[0].Remove(ctx, 2))
-	backup := t.TempDir()
-	require.NoError(t, all[0].Backup(ctx, backup))
-	require.NoError(t, all[0].Leave(ctx))
-	require.ErrorContains(t, all[0].Close(), "may still be running")
-	require.Equal(t, []int{1}, voterIDs(all[1]))
+	virtual.Test(t, func(t *testing.T) {
+		ctx := testContext(t)
+		all, machines := faultyCluster(t)
+		for _, m := range machines {
+			m.hang(t, "Apply")
+		}
+		all[1].Submit(ctx, []byte("1"))
+		for _, n := range all {
+			awaitTrouble(t, n, "is in a call of Apply")
+		}
+		require.Eventually(t, func() bool { return all[2].TransferLeadership(ctx, 1) == nil }, time.Minute, time.Millisecond)
+		require.NoError(t, all[0].Remove(ctx, 2))
+		backup := t.TempDir()
+		require.NoError(t, all[0].Backup(ctx, backup))
+		require.NoError(t, all[0].Leave(ctx))
+		require.ErrorContains(t, all[0].Close(), "may still be running")
+		require.Equal(t, []int{1}, voterIDs(all[1]))
 
-	// The directory and the address are free again.
-	require.Equal(t, "1", string(must(open(t, all[0].cfg).Query(ctx, nil))))
-	require.Equal(t, "1", string(must(open(t, replicated.Config{Restore: backup}).Query(ctx, nil))))
+		// The directory and the address are free again.
+		require.Equal(t, "1", string(must(open(t, all[0].cfg).Query(ctx, nil))))
+		require.Equal(t, "1", string(must(open(t, replicated.Config{Restore: backup}).Query(ctx, nil))))
+	})
 }
 
 func TestFailedSnapshotIsRetried(t *testing.T) {
@@ -208,42 +218,46 @@ func (p *padded) Snapshot() (func(io.Writer) error, error) {
 
 func TestSnapshotDistances(t *testing.T) {
 	t.Parallel()
-	const commands, size = 200, 1000
-	run := func(snapshotSize int) []int64 {
-		m := &padded{size: snapshotSize}
-		n := open(t, replicated.Config{Bootstrap: true, Machine: m, SnapshotBytes: 40 * size})
-		for range commands {
-			must(n.Apply(testContext(t), []byte(strings.Repeat("0", size)+"1")))
+	virtual.Test(t, func(t *testing.T) {
+		const commands, size = 200, 1000
+		run := func(snapshotSize int) []int64 {
+			m := &padded{size: snapshotSize}
+			n := open(t, replicated.Config{Bootstrap: true, Machine: m, SnapshotBytes: 40 * size})
+			for range commands {
+				must(n.Apply(testContext(t), []byte(strings.Repeat("0", size)+"1")))
+			}
+			require.NoError(t, n.Close())
+			return m.taken
 		}
-		require.NoError(t, n.Close())
-		return m.taken
-	}
-	first := run(0)
-	same := 0
-	for same < 2 && slices.Equal(first, run(0)) { // one run may be equal by chance
-		same++
-	}
-	require.Less(t, same, 2, "nodes take their snapshots together")
-	require.Len(t, run(2*commands*size), 1, "a large snapshot is rewritten for less log than its size")
+		first := run(0)
+		same := 0
+		for same < 2 && slices.Equal(first, run(0)) { // one run may be equal by chance
+			same++
+		}
+		require.Less(t, same, 2, "nodes take their snapshots together")
+		require.Len(t, run(2*commands*size), 1, "a large snapshot is rewritten for less log than its size")
+	})
 }
 
 func TestRestartWithoutLeaderKeepsState(t *testing.T) {
 	t.Parallel()
-	ctx := testContext(t)
-	all := cluster(t, 2, replicated.Config{})
-	must(all[0].Apply(ctx, []byte("5")))
-	must(all[1].Query(ctx, nil))
-	require.NoError(t, all[1].Close())
-	require.NoError(t, all[0].Close())
+	virtual.Test(t, func(t *testing.T) {
+		ctx := testContext(t)
+		all := cluster(t, 2, replicated.Config{})
+		must(all[0].Apply(ctx, []byte("5")))
+		must(all[1].Query(ctx, nil))
+		require.NoError(t, all[1].Close())
+		require.NoError(t, all[0].Close())
 
-	m, cfg := new(faulty), all[1].cfg
-	_, release := m.hang(t, "Apply")
-	cfg.Machine = m
-	n := open(t, cfg)
-	_, err := n.QueryStale(nil)
-	require.ErrorIs(t, err, replicated.ErrBusy)
-	release()
-	require.Equal(t, "5", string(must(n.QueryStale(nil))))
+		m, cfg := new(faulty), all[1].cfg
+		_, release := m.hang(t, "Apply")
+		cfg.Machine = m
+		n := open(t, cfg)
+		_, err := n.QueryStale(nil)
+		require.ErrorIs(t, err, replicated.ErrBusy)
+		release()
+		require.Equal(t, "5", string(must(n.QueryStale(nil))))
+	})
 }
 
 // cancelingFS ends a context when a file is created below a directory.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/impl/node/loopback"
 	"github.com/quorate/quorate/impl/replicated"
+	"github.com/quorate/quorate/internal/simulation/virtual"
 	"github.com/stretchr/testify/require"
 )
 
@@ -93,50 +94,54 @@ func TestDirectoryIsLockedWhileJoining(t *testing.T) {
 
 func TestChangeWithoutLiveMajorityIsRefused(t *testing.T) {
 	t.Parallel()
-	ctx := testContext(t)
-	all := cluster(t, 3, replicated.Config{})
-	require.NoError(t, all[2].Close()) // its last fetch is still recent
-	var leaving sync.WaitGroup
-	errs := make([]error, 2)
-	for i := range errs {
-		leaving.Go(func() { errs[i] = all[i].Leave(ctx) })
-	}
-	leaving.Wait()
-	for _, err := range errs {
-		require.ErrorIs(t, err, replicated.ErrNoMajority)
-		require.ErrorContains(t, err, "[2] are not fetching")
-	}
-	require.Equal(t, "1", string(must(all[1].Apply(ctx, []byte("1")))))
+	virtual.Test(t, func(t *testing.T) {
+		ctx := testContext(t)
+		all := cluster(t, 3, replicated.Config{})
+		require.NoError(t, all[2].Close()) // its last fetch is still recent
+		var leaving sync.WaitGroup
+		errs := make([]error, 2)
+		for i := range errs {
+			leaving.Go(func() { errs[i] = all[i].Leave(ctx) })
+		}
+		leaving.Wait()
+		for _, err := range errs {
+			require.ErrorIs(t, err, replicated.ErrNoMajority)
+			require.ErrorContains(t, err, "[2] are not fetching")
+		}
+		require.Equal(t, "1", string(must(all[1].Apply(ctx, []byte("1")))))
 
-	// A forced removal commits when the missing voter returns.
-	removed := make(chan error)
-	go func() { removed <- all[0].ForceRemove(ctx, 1) }()
-	require.Eventually(t, func() bool { return len(voterIDs(all[0])) == 2 }, time.Minute, time.Millisecond)
-	open(t, all[2].cfg)
-	require.NoError(t, <-removed)
-	require.Equal(t, []int{0, 2}, voterIDs(all[0]))
+		// A forced removal commits when the missing voter returns.
+		removed := make(chan error)
+		go func() { removed <- all[0].ForceRemove(ctx, 1) }()
+		require.Eventually(t, func() bool { return len(voterIDs(all[0])) == 2 }, time.Minute, time.Millisecond)
+		open(t, all[2].cfg)
+		require.NoError(t, <-removed)
+		require.Equal(t, []int{0, 2}, voterIDs(all[0]))
+	})
 }
 
 func TestLeaveSparesSuccessor(t *testing.T) {
 	t.Parallel()
-	ctx := testContext(t)
-	all := cluster(t, 3, replicated.Config{})
-	for _, leads := range []int{0, 2} {
-		require.NoError(t, all[0].Remove(ctx, 2))
-		old := all[2]
-		all[2] = open(t, replicated.Config{ID: 2, Join: []string{all[1].cfg.Addr}}) // which may not know of the removal yet
-		require.Eventually(t, func() bool { return all[0].TransferLeadership(ctx, leads) == nil }, time.Minute, time.Millisecond)
-		short, cancel := context.WithTimeout(ctx, time.Second)
-		t.Log(old.Leave(short))
-		cancel()
-		must(all[0].Query(ctx, nil))
-		require.Equal(t, []int{0, 1, 2}, voterIDs(all[0]))
-		require.Equal(t, all[2].Status().Directory, all[0].Status().Voters[2].Directory)
-		require.NotEqual(t, old.Status().Directory, all[2].Status().Directory)
-	}
-	require.NoError(t, all[1].Close())
-	all[1].cfg.Observer = true
-	require.Contains(t, open(t, all[1].cfg).Status().Trouble, "still votes")
+	virtual.Test(t, func(t *testing.T) {
+		ctx := testContext(t)
+		all := cluster(t, 3, replicated.Config{})
+		for _, leads := range []int{0, 2} {
+			require.NoError(t, all[0].Remove(ctx, 2))
+			old := all[2]
+			all[2] = open(t, replicated.Config{ID: 2, Join: []string{all[1].cfg.Addr}}) // which may not know of the removal yet
+			require.Eventually(t, func() bool { return all[0].TransferLeadership(ctx, leads) == nil }, time.Minute, time.Millisecond)
+			short, cancel := context.WithTimeout(ctx, time.Second)
+			t.Log(old.Leave(short))
+			cancel()
+			must(all[0].Query(ctx, nil))
+			require.Equal(t, []int{0, 1, 2}, voterIDs(all[0]))
+			require.Equal(t, all[2].Status().Directory, all[0].Status().Voters[2].Directory)
+			require.NotEqual(t, old.Status().Directory, all[2].Status().Directory)
+		}
+		require.NoError(t, all[1].Close())
+		all[1].cfg.Observer = true
+		require.Contains(t, open(t, all[1].cfg).Status().Trouble, "still votes")
+	})
 }
 
 // openTogether starts nodes that share Bootstrap and Join, at new addresses.
@@ -160,36 +165,38 @@ func openTogether(t *testing.T, dirs []string) []*member {
 
 func TestOneConfigurationForAllNodes(t *testing.T) {
 	t.Parallel()
-	ctx := testContext(t)
-	dirs := []string{t.TempDir(), t.TempDir(), t.TempDir()}
-	all := openTogether(t, dirs)
-	must(all[2].Apply(ctx, []byte("7")))
-	for _, m := range all {
-		must(m.Query(ctx, nil))
-	}
-	for _, m := range all {
-		require.NoError(t, m.Close())
-	}
+	virtual.Test(t, func(t *testing.T) {
+		ctx := testContext(t)
+		dirs := []string{t.TempDir(), t.TempDir(), t.TempDir()}
+		all := openTogether(t, dirs)
+		must(all[2].Apply(ctx, []byte("7")))
+		for _, m := range all {
+			must(m.Query(ctx, nil))
+		}
+		for _, m := range all {
+			require.NoError(t, m.Close())
+		}
 
-	// The node that created the cluster loses its disk while the others are down.
-	empty := all[0].cfg
-	empty.Dir = t.TempDir()
-	short, cancel := context.WithTimeout(ctx, 300*time.Millisecond)
-	defer cancel()
-	_, err := replicated.Open(short, complete(t, empty))
-	require.ErrorIs(t, err, context.DeadlineExceeded)
-	require.Len(t, files(t, empty.Dir), 1) // the lock
+		// The node that created the cluster loses its disk while the others are down.
+		empty := all[0].cfg
+		empty.Dir = t.TempDir()
+		short, cancel := context.WithTimeout(ctx, 300*time.Millisecond)
+		defer cancel()
+		_, err := replicated.Open(short, complete(t, empty))
+		require.ErrorIs(t, err, context.DeadlineExceeded)
+		require.Len(t, files(t, empty.Dir), 1) // the lock
 
-	// All addresses change.
-	all = openTogether(t, dirs)
-	require.Equal(t, "8", string(must(all[1].Apply(ctx, []byte("1")))))
+		// All addresses change.
+		all = openTogether(t, dirs)
+		require.Equal(t, "8", string(must(all[1].Apply(ctx, []byte("1")))))
 
-	require.NoError(t, all[0].Close())
-	empty = all[0].cfg
-	empty.Dir = t.TempDir()
-	refused(t, empty, "id 0 belongs to the voter")
-	require.NoError(t, all[1].Remove(ctx, 0))
-	require.Equal(t, "8", string(must(open(t, empty).Query(ctx, nil))))
+		require.NoError(t, all[0].Close())
+		empty = all[0].cfg
+		empty.Dir = t.TempDir()
+		refused(t, empty, "id 0 belongs to the voter")
+		require.NoError(t, all[1].Remove(ctx, 0))
+		require.Equal(t, "8", string(must(open(t, empty).Query(ctx, nil))))
+	})
 }
 
 func TestSharedConfigurationsMustAgree(t *testing.T) {
@@ -214,25 +221,27 @@ func TestSharedConfigurationsMustAgree(t *testing.T) {
 // Advice names the fields of Config, and never the flags or settings of the controller's program.
 func TestAdviceIsForLibraryUsers(t *testing.T) {
 	t.Parallel()
-	const foreign = `kraftd| -[a-z]|controller\.`
-	all := cluster(t, 2, replicated.Config{})
-	observer := open(t, replicated.Config{ID: 2, Join: all[1].cfg.Join, Observer: true})
-	require.NoError(t, all[0].Close())
-	for want, n := range map[string]*member{"Config.Join must list": all[1], "whose Status has the reason": observer} {
-		awaitTrouble(t, n, want)
-		require.NotRegexp(t, foreign, n.Status().Trouble)
-	}
+	virtual.Test(t, func(t *testing.T) {
+		const foreign = `kraftd| -[a-z]|controller\.`
+		all := cluster(t, 2, replicated.Config{})
+		observer := open(t, replicated.Config{ID: 2, Join: all[1].cfg.Join, Observer: true})
+		require.NoError(t, all[0].Close())
+		for want, n := range map[string]*member{"Config.Join must list": all[1], "whose Status has the reason": observer} {
+			awaitTrouble(t, n, want)
+			require.NotRegexp(t, foreign, n.Status().Trouble)
+		}
 
-	for _, segment := range must(filepath.Glob(filepath.Join(all[0].cfg.Dir, "*", "*.log"))) {
-		require.NoError(t, os.Truncate(segment, 10))
-	}
-	interrupted := t.TempDir()
-	require.NoError(t, os.WriteFile(filepath.Join(interrupted, "meta.properties"), []byte(
-		"\n# exchanging log directories: a-stray b-stray\nversion=kraftd recover was interrupted\n"), 0o600))
-	for _, cfg := range []replicated.Config{all[0].cfg, {Restore: all[0].cfg.Dir}, {Dir: interrupted, Restore: all[0].cfg.Dir}} {
-		_, err := replicated.Open(testContext(t), complete(t, cfg))
-		require.Error(t, err)
-		require.NotRegexp(t, foreign, err.Error())
-		t.Log(err)
-	}
+		for _, segment := range must(filepath.Glob(filepath.Join(all[0].cfg.Dir, "*", "*.log"))) {
+			require.NoError(t, os.Truncate(segment, 10))
+		}
+		interrupted := t.TempDir()
+		require.NoError(t, os.WriteFile(filepath.Join(interrupted, "meta.properties"), []byte(
+			"\n# exchanging log directories: a-stray b-stray\nversion=kraftd recover was interrupted\n"), 0o600))
+		for _, cfg := range []replicated.Config{all[0].cfg, {Restore: all[0].cfg.Dir}, {Dir: interrupted, Restore: all[0].cfg.Dir}} {
+			_, err := replicated.Open(testContext(t), complete(t, cfg))
+			require.Error(t, err)
+			require.NotRegexp(t, foreign, err.Error())
+			t.Log(err)
+		}
+	})
 }

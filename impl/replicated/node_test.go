@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/impl/node/loopback"
 	"github.com/quorate/quorate/impl/replicated"
 	"github.com/quorate/quorate/impl/snapshot"
+	"github.com/quorate/quorate/internal/simulation/virtual"
 	"github.com/stretchr/testify/require"
 )
 
@@ -31,11 +32,13 @@ func testContext(t *testing.T) context.Context {
 	return ctx
 }
 
-// complete fills in the missing fields of a configuration.
+// complete fills in the missing fields of a configuration. A test that needs a certain leader or order of events, or has a
+// short deadline, calls it in [virtual.Test].
 func complete(t testing.TB, cfg replicated.Config) replicated.Config {
 	cfg.Dir, cfg.Addr, cfg.Machine = cmp.Or(cfg.Dir, t.TempDir()), cmp.Or(cfg.Addr, loopback.Addr(t)), cmp.Or[replicated.StateMachine](cfg.Machine, new(counter))
 	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
 	cfg.Tune = func(c *node.Config) {
+		c.Host = virtual.Host(t)
 		c.Core.ElectionTimeout, c.Core.FetchTimeout = 200, 600
 		c.Retention = snapshot.Retention{MaxBytes: 1, MaxMs: -1}
 	}
@@ -73,39 +76,41 @@ func voterIDs(n *member) (ids []int) {
 
 func TestMembership(t *testing.T) {
 	t.Parallel()
-	ctx := testContext(t)
-	all := cluster(t, 5, replicated.Config{})
-	require.Equal(t, []int{0, 1, 2, 3, 4}, voterIDs(all[4]))
-	for _, to := range []int{3, 1} {
-		require.Eventually(t, func() bool { return all[2].TransferLeadership(ctx, to) == nil && all[to].Status().Leader == to }, 2*time.Minute, time.Millisecond)
-	}
-	require.ErrorContains(t, all[0].TransferLeadership(ctx, 7), "node 7 is not a voter")
-	require.NoError(t, all[1].Leave(ctx))
-	_, err := all[1].Apply(ctx, []byte("1"))
-	require.ErrorIs(t, err, replicated.ErrStopped)
-	require.NotErrorIs(t, err, replicated.ErrUnknown)
+	virtual.Test(t, func(t *testing.T) {
+		ctx := testContext(t)
+		all := cluster(t, 5, replicated.Config{})
+		require.Equal(t, []int{0, 1, 2, 3, 4}, voterIDs(all[4]))
+		for _, to := range []int{3, 1} {
+			require.Eventually(t, func() bool { return all[2].TransferLeadership(ctx, to) == nil && all[to].Status().Leader == to }, 2*time.Minute, time.Millisecond)
+		}
+		require.ErrorContains(t, all[0].TransferLeadership(ctx, 7), "node 7 is not a voter")
+		require.NoError(t, all[1].Leave(ctx))
+		_, err := all[1].Apply(ctx, []byte("1"))
+		require.ErrorIs(t, err, replicated.ErrStopped)
+		require.NotErrorIs(t, err, replicated.ErrUnknown)
 
-	// A removed node restarts as an observer, and still serves.
-	observer := open(t, all[1].cfg)
-	require.Equal(t, "3", string(must(observer.Apply(ctx, []byte("3")))))
-	require.Equal(t, "3", string(must(observer.Query(ctx, nil))))
-	require.Equal(t, []int{0, 2, 3, 4}, voterIDs(observer))
+		// A removed node restarts as an observer, and still serves.
+		observer := open(t, all[1].cfg)
+		require.Equal(t, "3", string(must(observer.Apply(ctx, []byte("3")))))
+		require.Equal(t, "3", string(must(observer.Query(ctx, nil))))
+		require.Equal(t, []int{0, 2, 3, 4}, voterIDs(observer))
 
-	// A voter loses its disk.
-	require.NoError(t, all[4].Close())
-	require.ErrorContains(t, all[0].TransferLeadership(ctx, 4), "unreachable or has not caught up")
-	empty := all[4].cfg
-	empty.Dir = t.TempDir()
-	_, err = replicated.Open(ctx, complete(t, empty))
-	require.ErrorContains(t, err, "id 4 belongs to the voter at "+empty.Addr)
-	require.NoError(t, all[3].Remove(ctx, 4))
-	require.NoError(t, all[3].Remove(ctx, 4))
-	replaced := open(t, empty)
-	require.Equal(t, "3", string(must(replaced.QueryStale(nil))))
+		// A voter loses its disk.
+		require.NoError(t, all[4].Close())
+		require.ErrorContains(t, all[0].TransferLeadership(ctx, 4), "unreachable or has not caught up")
+		empty := all[4].cfg
+		empty.Dir = t.TempDir()
+		_, err = replicated.Open(ctx, complete(t, empty))
+		require.ErrorContains(t, err, "id 4 belongs to the voter at "+empty.Addr)
+		require.NoError(t, all[3].Remove(ctx, 4))
+		require.NoError(t, all[3].Remove(ctx, 4))
+		replaced := open(t, empty)
+		require.Equal(t, "3", string(must(replaced.QueryStale(nil))))
 
-	watcher := open(t, replicated.Config{ID: 9, Join: empty.Join, Observer: true})
-	require.Equal(t, "3", string(must(watcher.Query(ctx, nil))))
-	require.Equal(t, []int{0, 2, 3, 4}, voterIDs(watcher))
+		watcher := open(t, replicated.Config{ID: 9, Join: empty.Join, Observer: true})
+		require.Equal(t, "3", string(must(watcher.Query(ctx, nil))))
+		require.Equal(t, []int{0, 2, 3, 4}, voterIDs(watcher))
+	})
 }
 
 func TestSessionsSurviveSnapshots(t *testing.T) {
@@ -247,22 +252,24 @@ func TestLoggerAndMetrics(t *testing.T) {
 
 func TestOpenErrors(t *testing.T) {
 	t.Parallel()
-	used := open(t, replicated.Config{ID: 1, Bootstrap: true})
-	require.NoError(t, used.Close())
-	for want, cfg := range map[string]replicated.Config{
-		"holds no node":              {},
-		"more than one of":           {Bootstrap: true, Restore: "x"},
-		"Config.ID is -1":            {ID: -1, Bootstrap: true},
-		"that other nodes can reach": {Addr: "0.0.0.0:7", Bootstrap: true},
-		`the address "" in`:          {Join: []string{""}},
-		"neither a backup nor":       {Restore: t.TempDir()},
-		"the directory belongs to":   {ID: 2, Dir: used.cfg.Dir},
-		"no member in Config.Join":   {Join: []string{used.cfg.Addr}},
-		"Observer needs":             {Observer: true},
-	} {
-		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
-		_, err := replicated.Open(ctx, complete(t, cfg))
-		cancel()
-		require.ErrorContains(t, err, want)
-	}
+	virtual.Test(t, func(t *testing.T) {
+		used := open(t, replicated.Config{ID: 1, Bootstrap: true})
+		require.NoError(t, used.Close())
+		for want, cfg := range map[string]replicated.Config{
+			"holds no node":              {},
+			"more than one of":           {Bootstrap: true, Restore: "x"},
+			"Config.ID is -1":            {ID: -1, Bootstrap: true},
+			"that other nodes can reach": {Addr: "0.0.0.0:7", Bootstrap: true},
+			`the address "" in`:          {Join: []string{""}},
+			"neither a backup nor":       {Restore: t.TempDir()},
+			"the directory belongs to":   {ID: 2, Dir: used.cfg.Dir},
+			"no member in Config.Join":   {Join: []string{used.cfg.Addr}},
+			"Observer needs":             {Observer: true},
+		} {
+			ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
+			_, err := replicated.Open(ctx, complete(t, cfg))
+			cancel()
+			require.ErrorContains(t, err, want)
+		}
+	})
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/replicated"
+	"github.com/quorate/quorate/internal/simulation/virtual"
 	"github.com/stretchr/testify/require"
 )
 
@@ -51,35 +52,37 @@ func TestSubmitIsBoundedInBytes(t *testing.T) {
 // whose caller has given up.
 func TestLagIsBounded(t *testing.T) {
 	t.Parallel()
-	ctx := testContext(t)
-	slow := new(faulty).on("Apply", func() error { time.Sleep(50 * time.Millisecond); return nil })
-	leader := open(t, replicated.Config{Bootstrap: true, Machine: slow})
-	n := open(t, replicated.Config{ID: 1, Join: []string{leader.cfg.Addr}, Observer: true})
-	must(n.Apply(ctx, []byte("0")))
-	slow.hook.Store(nil)
-	_, release := slow.hang(t, "Apply")
+	virtual.Test(t, func(t *testing.T) {
+		ctx := testContext(t)
+		slow := new(faulty).on("Apply", func() error { time.Sleep(50 * time.Millisecond); return nil })
+		leader := open(t, replicated.Config{Bootstrap: true, Machine: slow})
+		n := open(t, replicated.Config{ID: 1, Join: []string{leader.cfg.Addr}, Observer: true})
+		must(n.Apply(ctx, []byte("0")))
+		slow.hook.Store(nil)
+		_, release := slow.hang(t, "Apply")
 
-	calling, cancel := context.WithCancel(ctx)
-	var accepted []*replicated.Future
-	for range 1000 {
-		if f := n.Submit(calling, []byte("1")); !busy(f) {
-			accepted = append(accepted, f)
+		calling, cancel := context.WithCancel(ctx)
+		var accepted []*replicated.Future
+		for range 1000 {
+			if f := n.Submit(calling, []byte("1")); !busy(f) {
+				accepted = append(accepted, f)
+			}
 		}
-	}
-	require.LessOrEqual(t, len(accepted), 100, "5 s of work")
-	require.Eventually(t, func() bool { return string(must(n.QueryStale(nil))) != "0" }, time.Minute, time.Millisecond)
-	cancel()
-	unknown := 0
-	for _, f := range accepted {
-		_, err := f.Result()
-		require.ErrorIs(t, err, context.Canceled)
-		if errors.Is(err, replicated.ErrUnknown) {
-			unknown++
+		require.LessOrEqual(t, len(accepted), 100, "5 s of work")
+		require.Eventually(t, func() bool { return string(must(n.QueryStale(nil))) != "0" }, time.Minute, time.Millisecond)
+		cancel()
+		unknown := 0
+		for _, f := range accepted {
+			_, err := f.Result()
+			require.ErrorIs(t, err, context.Canceled)
+			if errors.Is(err, replicated.ErrUnknown) {
+				unknown++
+			}
 		}
-	}
-	release()
-	require.Less(t, unknown, len(accepted))
-	require.LessOrEqual(t, must(strconv.Atoi(string(must(n.Apply(ctx, []byte("0")))))), unknown)
+		release()
+		require.Less(t, unknown, len(accepted))
+		require.LessOrEqual(t, must(strconv.Atoi(string(must(n.Apply(ctx, []byte("0")))))), unknown)
+	})
 }
 
 // BenchmarkOverload calls three nodes at three times their machines' capacity, for b.N commands of 256 KiB.

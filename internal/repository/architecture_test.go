@@ -102,6 +102,7 @@ var table = []row{
 	{"internal/proof/composedproof", []string{"internal/proof/...", "spec/composed", "spec/kraft", "spec/bootstrap", "spec/clusterid", "checker/..."}, "same as kraftproof"},
 	{"internal/proof/kraftproof", []string{"docs/proofs", "internal/proof/logic", "spec", "spec/kraft", "spec/kraft/models", "checker/..."}, "it ties the proof to the specification, and knows no implementation"},
 	{"internal/simulation/simhost", []string{"impl/fs", "internal/shared/host"}, "it simulates computers, and knows no program"},
+	{"internal/simulation/virtual", []string{"internal/simulation/simhost", "internal/shared/host"}, "it gives tests a clock and a network, and knows no program"},
 	{"internal/simulation/interrupt", []string{"impl/fs", "internal/shared/testlevel"}, "it fails the file operations of a step, and knows no program"},
 	{"internal/simulation/simcluster", []string{"impl/...", "kafka/...", "internal/shared/...", "internal/simulation/simhost", "internal/simulation/simcluster", "internal/simulation/exchange", "checker/linear", "traces/history"}, "it runs the shipped programs, and leaves the specification's checks to its caller"},
 	{"internal/simulation/simcluster/volumes", []string{"impl/...", "internal/simulation/simhost", "internal/simulation/simcluster/..."}, "a schedule for the drivers of both programs"},
