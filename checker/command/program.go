@@ -8,7 +8,6 @@ import (
 	"io"
 	"os"
 	"os/signal"
-	"regexp"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -19,6 +18,7 @@ import (
 	"github.com/quorate/quorate/checker/gate"
 	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/checker/report"
+	"github.com/quorate/quorate/internal/shared/cmdline"
 	"github.com/quorate/quorate/internal/shared/version"
 )
 
@@ -30,7 +30,7 @@ type Program struct {
 	// Name is the program's name, and Short its one-line description.
 	Name, Short, Example string
 	Modules              []*module.Module
-	// Help holds additional help by command name.
+	// Help holds additional help by command name. The paragraph under "" describes the program.
 	Help map[string]Help
 	// Groups lists the help groups of More, the program's additional commands.
 	Groups []*cobra.Group
@@ -93,13 +93,18 @@ func Context(cmd *cobra.Command) context.Context {
 // Run is like Main, but takes its arguments and outputs as parameters and returns the exit code.
 func (p *Program) Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	cmd := p.Command()
-	cmd.SetArgs(normalise(args))
+	cmd.SetArgs(cmdline.Normalize(cmd, args))
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	cmd.SetOut(&pipe{Writer: stdout, cancel: cancel})
+	out := &cmdline.Output{Writer: stdout}
+	piped := &pipe{Writer: out, cancel: cancel}
+	cmd.SetOut(piped)
 	cmd.SetErr(stderr)
 	strict(cmd)
 	code, text := exitCode(cmd.ExecuteContext(ctx))
+	if code == Holds && !piped.broken.Load() { // any other result matters more than lost output
+		code, text = exitCode(out.Err())
+	}
 	if text != "" {
 		fmt.Fprintf(stderr, "%s: %s\n", p.Name, text)
 	}
@@ -117,23 +122,6 @@ func exitCode(err error) (v Verdict, text string) {
 	return Usage, err.Error()
 }
 
-var longFlag = regexp.MustCompile(`^-[a-z][a-z-]+(=|$)`)
-
-// normalise lets long flags be written with a single dash, as in Go's own tools.
-func normalise(args []string) []string {
-	list := make([]string, 0, len(args))
-	for i, a := range args {
-		if a == "--" {
-			return append(list, args[i:]...)
-		}
-		if longFlag.MatchString(a) {
-			a = "-" + a
-		}
-		list = append(list, a)
-	}
-	return list
-}
-
 // Groups of commands, as help lists them.
 const (
 	GroupModels = "models"
@@ -145,10 +133,8 @@ func (p *Program) Command() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   p.Name,
 		Short: p.Short,
-		Long: p.Short + `.
-
-The model checker visits every reachable state of small models, and
-shows a short counterexample to each violated property.
+		Long: p.Short + ".\n\n" + p.about("", `The model checker visits every reachable state of small models, and
+shows a short counterexample to each violated property.`) + `
 
 Exit codes: 0 properties hold, 1 a property is violated, 2 usage, input or I/O error,
 3 inconclusive: a limit was reached.`,
@@ -157,7 +143,7 @@ Exit codes: 0 properties hold, 1 a property is violated, 2 usage, input or I/O e
 		SilenceErrors: true,
 		SilenceUsage:  true,
 	}
-	cmd.SetUsageTemplate(strings.ReplaceAll(cmd.UsageTemplate(), ".FlagUsages ", ".FlagUsagesWrapped 100 "))
+	cmdline.ShowGroups(cmd)
 	cmd.SetVersionTemplate("{{.Name}} {{.Version}}\n")
 	cmd.AddGroup(&cobra.Group{ID: GroupModels, Title: "Model checking:"})
 	cmd.AddGroup(p.Groups...)

@@ -3,6 +3,8 @@ package command
 import (
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
@@ -26,10 +28,13 @@ func run(t *testing.T, p *Program, args string) (Verdict, string) {
 	return Verdict(code), out.String()
 }
 
-func TestNormalise(t *testing.T) {
-	assert.Equal(t, []string{"--model", "m", "-h", "--json=true", "--", "-x"},
-		normalise([]string{"-model", "m", "-h", "-json=true", "--", "-x"}))
-	assert.Equal(t, []string{"find", "-1 < x", "--a-b"}, normalise([]string{"find", "-1 < x", "-a-b"}))
+func TestLostOutputIsAnError(t *testing.T) {
+	closed, err := os.Create(filepath.Join(t.TempDir(), "closed"))
+	require.NoError(t, err)
+	require.NoError(t, closed.Close())
+	var stderr strings.Builder
+	assert.EqualValues(t, Usage, examples.Run(t.Context(), []string{"help"}, closed, &stderr))
+	assert.Contains(t, stderr.String(), "the output is incomplete")
 }
 
 // A full disk does not end a search. Running out of memory is reported as a limit, not as a usage error.

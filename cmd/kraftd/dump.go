@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bufio"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
@@ -22,7 +23,8 @@ import (
 
 // dumper prints files, and records whether any file is damaged.
 type dumper struct {
-	out, err     io.Writer
+	out          *bufio.Writer
+	err          io.Writer
 	data, noMeta bool
 	quiet        bool  // of indexes
 	most         int64 // maximum bytes to read from a log; 0 means no limit
@@ -32,6 +34,7 @@ type dumper struct {
 // wrong reports damage in a file.
 func (d *dumper) wrong(format string, args ...any) {
 	d.bad = true
+	d.out.Flush() // so that the report follows its place in the output; files returns the error
 	fmt.Fprintf(d.err, format+"\n", args...)
 }
 
@@ -48,10 +51,11 @@ indexes (.index, .timeindex), quorum-state, meta.properties, leader-epoch-checkp
 partition.metadata. Segments and checkpoints are printed as by kafka-dump-log, with secrets
 hidden. The files are only read. If the node is running, its last batch may be incomplete.
 
-Exit codes: 0 no damage, 1 a file is damaged or cannot be read, 2 invalid usage.`,
+Exit codes: 0 no damage, 1 a file is damaged or cannot be read, or the output cannot be
+written, 2 invalid usage.`,
 		Example: "  kraftd dump --print-data-log data/__cluster_metadata-0/*.log",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			d.out, d.err = cmd.OutOrStdout(), cmd.ErrOrStderr()
+			d.out, d.err = bufio.NewWriterSize(cmd.OutOrStdout(), 64<<10), cmd.ErrOrStderr()
 			return d.files(append(slices.DeleteFunc(strings.Split(files, ","), func(s string) bool { return s == "" }), args...))
 		},
 	}
@@ -76,7 +80,11 @@ func (d *dumper) files(names []string) error {
 	}
 	for _, name := range names {
 		fmt.Fprintf(d.out, "Dumping %s\n", name)
-		if err := d.file(name); err != nil {
+		err := d.file(name)
+		if lost := d.out.Flush(); lost != nil {
+			return lost
+		}
+		if err != nil {
 			d.wrong("%v", err)
 		}
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bufio"
 	"bytes"
 	"encoding/binary"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -220,7 +222,7 @@ func FuzzDump(f *testing.F) {
 			binary.BigEndian.PutUint32(b[17:], crc32.Checksum(b[21:], castagnoli))
 		}
 		var errs bytes.Buffer
-		d := &dumper{out: io.Discard, err: &errs, data: true}
+		d := &dumper{out: bufio.NewWriter(io.Discard), err: &errs, data: true}
 		require.NoError(t, d.batchesIn(bytes.NewReader(b), int64(len(b)), "f", "00000000000000000000-0000000001.checkpoint"))
 		if errs.Len() > 0 {
 			require.True(t, d.bad)
@@ -243,4 +245,34 @@ func TestDumpAcceptsKafkaFlags(t *testing.T) {
 	assert.Contains(t, out, "no entries")
 	code, _, _ = command("dump", "--files", filepath.Join(dir, "1.index"))
 	require.Equal(t, 1, code, "there is no such segment")
+}
+
+// countedOutput counts writes, which fail with err.
+type countedOutput struct {
+	writes int
+	err    error
+}
+
+func (c *countedOutput) Write(b []byte) (int, error) {
+	c.writes++
+	if c.err != nil {
+		return 0, c.err
+	}
+	return len(b), nil
+}
+
+func TestDumpBuffersAndNoticesLostOutput(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "leader-epoch-checkpoint")
+	require.NoError(t, os.WriteFile(file, []byte("0\n1000\n"+strings.Repeat("1 0\n", 1000)), 0o600))
+	var out countedOutput
+	require.Zero(t, run([]string{"dump", file}, &out, io.Discard))
+	require.Equal(t, 1, out.writes)
+
+	for _, args := range [][]string{{"dump", file, file}, {"random-uuid"}, {"version"}} {
+		var stderr strings.Builder
+		full := countedOutput{err: syscall.ENOSPC}
+		require.Equal(t, 1, run(args, &full, &stderr), args)
+		require.Contains(t, stderr.String(), syscall.ENOSPC.Error())
+		require.Equal(t, 1, full.writes)
+	}
 }

@@ -78,7 +78,9 @@ func (d *dumper) batchesIn(f io.ReaderAt, size int64, name, base string) error {
 			d.wrong("Non-consecutive offsets in %s: %d is followed by %d", name, next-1, h.FirstOffset)
 		}
 		next = h.last() + 1
-		d.batch(name, at, b)
+		if err := d.batch(name, at, b); err != nil {
+			return err
+		}
 		at += int64(len(b))
 	}
 	return nil
@@ -142,8 +144,8 @@ func padded(f io.ReaderAt, at, size int64) bool {
 	return int64(n) == size-at && log.IsPadding(rest)
 }
 
-// batch prints a batch and its records as kafka-dump-log does.
-func (d *dumper) batch(name string, at int64, b []byte) {
+// batch prints a batch and its records as kafka-dump-log does. It returns an error if the output has failed.
+func (d *dumper) batch(name string, at int64, b []byte) error {
 	h := headerOf(b)
 	valid := crc32.Checksum(b[21:], castagnoli) == uint32(h.CRC)
 	horizon := "OptionalLong.empty"
@@ -154,27 +156,31 @@ func (d *dumper) batch(name string, at int64, b []byte) {
 	if h.has(3) {
 		timestamps = "LogAppendTime"
 	}
-	fmt.Fprintf(d.out, "baseOffset: %d lastOffset: %d count: %d baseSequence: %d lastSequence: %d producerId: %d producerEpoch: %d "+
+	_, err := fmt.Fprintf(d.out, "baseOffset: %d lastOffset: %d count: %d baseSequence: %d lastSequence: %d producerId: %d producerEpoch: %d "+
 		"partitionLeaderEpoch: %d isTransactional: %t isControl: %t deleteHorizonMs: %s position: %d %s: %d size: %d magic: %d compresscodec: %s crc: %d isvalid: %t\n",
 		h.FirstOffset, h.last(), h.NumRecords, h.FirstSequence, lastSequence(h), h.ProducerID, h.ProducerEpoch,
 		h.PartitionLeaderEpoch, h.has(4), h.has(5), horizon, at, timestamps, h.MaxTimestamp, len(b), h.Magic, codecs[h.Attributes&7], uint32(h.CRC), valid)
+	if err != nil {
+		return err
+	}
 	if !valid {
 		d.wrong("%s: the checksum of the batch at byte %d is wrong", name, at)
-		return
+		return nil
 	}
 	it := log.NewBatches(b)
 	if !it.Next() {
 		d.wrong("%s: the batch at byte %d is not a valid KRaft batch: %v", name, at, it.Err())
-		return
+		return nil
 	}
 	batch := it.Batch()
-	err := batch.Records(func(r log.Record) error {
+	err = batch.Records(func(r log.Record) error {
 		d.record(name, batch, r)
 		return nil
 	})
 	if err != nil {
 		d.wrong("%s: the batch at byte %d: %v", name, at, err)
 	}
+	return nil
 }
 
 func lastSequence(h header) int64 {

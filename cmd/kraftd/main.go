@@ -27,11 +27,7 @@ import (
 func main() { os.Exit(run(os.Args[1:], os.Stdout, os.Stderr)) }
 
 func run(args []string, stdout, stderr io.Writer) int {
-	root := newRoot()
-	root.SetOut(stdout) // the completion commands keep the writer that they are created with
-	root.InitDefaultHelpCmd()
-	root.InitDefaultCompletionCmd()
-	return cmdline.Run(root, subcommandFirst(args), stdout, stderr)
+	return cmdline.Run(newRoot(), subcommandFirst(args), stdout, stderr)
 }
 
 var usagef = cmdline.Usagef

@@ -4,6 +4,11 @@ import "github.com/quorate/quorate/checker/command"
 
 // help holds the KRaft-specific additions to the help of each command.
 var help = map[string]command.Help{
+	"": {About: `Check a change of the protocol: quorate check visits every reachable state of small
+  models, and shows a short counterexample to each violated property.
+Validate a recorded run: quorate trace check compares each step of the nodes with the
+  specification, and quorate history check tests that the clients saw a linearizable log.
+Measure fetches and commits: in a clone, run go test -run '^$' -bench Overview ./bench`},
 	"check": {About: `. Then remove each guard and effect
 in turn, to find those that no property depends on.`, Example: `  quorate check
   quorate check -module election

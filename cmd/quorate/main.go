@@ -24,31 +24,37 @@ func main() { program.Main() }
 
 // program has the generic checker commands and the Kafka-specific ones.
 var program = &command.Program{
-	Name: "quorate", Short: "Model-check Apache Kafka's Raft protocol, test its code, and diagnose broken clusters",
-	Example: `  quorate models
-  quorate check -model figure8
+	Name: "quorate", Short: "Check KRaft, Apache Kafka's Raft protocol, and validate recorded runs against it",
+	Example: `  quorate check -model election -drop-guard BecomeLeader.HasMajority
+  quorate trace check traces/recorded/real-20
+  quorate history check traces/recorded/real-20
+  quorate models
   quorate check -mutate KAFKA-12619 -format html -o bug.html
-  quorate find -model election 'count(replicas, .role == "Leader") > 1'
-  quorate kafka play split-brain 4.4.0
-  quorate doctor /var/log/kafka`,
+  quorate find -model election 'count(replicas, .role == "Leader") > 1'`,
 	Modules: audit.Modules, Suite: audit.Suite, Help: help, Nearby: "make nearby",
 	Interrupted: bundle.RemoveAll,
-	Groups:      []*cobra.Group{{ID: groupRuns, Title: "Recorded runs and logs:"}},
+	Groups:      []*cobra.Group{{ID: groupRuns, Title: "Validating runs:"}, {ID: groupKafka, Title: "Tools for Apache Kafka:"}},
 	More: func() []*cobra.Command {
 		prove := newProve()
 		prove.GroupID = command.GroupModels
-		all := []*cobra.Command{newTraceCommand(), newHistoryCommand(), newDoctor(), newKafkaLog(), newMetadata(), newDefects()}
-		for _, cmd := range all {
-			cmd.GroupID = groupRuns
-			expandGlobs(cmd)
+		var all []*cobra.Command
+		for group, commands := range map[string][]*cobra.Command{
+			groupRuns:  {newTraceCommand(), newHistoryCommand(), newDefects()},
+			groupKafka: {newDoctor(), newKafkaLog(), newMetadata()},
+		} {
+			for _, cmd := range commands {
+				cmd.GroupID = group
+				expandGlobs(cmd)
+			}
+			all = append(all, commands...)
 		}
 		kafka := newKafka()
-		kafka.GroupID = groupRuns
+		kafka.GroupID = groupKafka
 		return append(all, kafka, prove, newCampaign(), newExamples())
 	},
 }
 
-const groupRuns = "runs"
+const groupRuns, groupKafka = "runs", "kafka"
 
 // one and some require exactly one argument and at least one argument. missing is the error message otherwise.
 func one(missing string) cobra.PositionalArgs {

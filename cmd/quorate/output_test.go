@@ -6,7 +6,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
@@ -14,6 +13,8 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/internal/shared/cmdline"
 )
 
 // An exported counterexample is accepted with the mutation. Without the mutation, it is accepted only up to the
@@ -205,7 +206,7 @@ func TestHelp(t *testing.T) {
 			if len(words) == 0 || words[0] != "quorate" {
 				continue
 			}
-			found, rest, err := root.Find(dashes(words[1:]))
+			found, rest, err := root.Find(cmdline.Normalize(root, words[1:]))
 			if !assert.NoError(t, err, line) {
 				continue
 			}
@@ -227,15 +228,13 @@ func TestHelp(t *testing.T) {
 	assert.Regexp(t, `^quorate .+, go\d`, stdout)
 }
 
-// dashes rewrites flags with two dashes, as package cobra requires.
-func dashes(args []string) []string {
-	args = slices.Clone(args)
-	for i, a := range args {
-		if regexp.MustCompile(`^-[a-z][a-z-]+`).MatchString(a) {
-			args[i] = "-" + a
-		}
-	}
-	return args
+func TestHelpLeadsWithEverydayUse(t *testing.T) {
+	_, stdout, _ := quorate("-help")
+	assert.Regexp(t, `(?s)Check a change.*Validate a recorded run.*Measure fetches.*Usage:.*Model checking:.*Validating runs:.*Tools for`, stdout)
+	assert.Regexp(t, `Tools for Apache Kafka:\n  doctor .*\n  kafka .*\n  kafka-log .*\n  metadata .*\n\n`, stdout)
+	_, stdout, _ = quorate("check", "-help")
+	assert.Regexp(t, `\n  quorate check .*\n\nEveryday flags:\n +--model `, stdout)
+	assert.Regexp(t, `\nFlags:\n  -h, --help .*\n$`, stdout, "every other flag is in a group")
 }
 
 // words splits a line like a shell, with just enough syntax for the examples.

@@ -23,7 +23,7 @@ func TestChaos(t *testing.T) {
 	testlevel.Require(t, testlevel.Merge)
 	out := t.TempDir()
 	var stdout, stderr bytes.Buffer
-	code := run([]string{"-nodes", "3", "-crashes", "6", "-seconds", "8", "-faults", "all", "-snapshot-bytes", "3000", "-out", out}, &stdout, &stderr)
+	code := run([]string{"run", "-nodes", "3", "-crashes", "6", "-seconds", "8", "-faults", "all", "-snapshot-bytes", "3000", "-out", out}, &stdout, &stderr)
 	require.Equal(t, exitOK, code, "%s%s", stdout.String(), stderr.String())
 	require.Regexp(t, `faults: kill \d, pause \d, .*cut \d, drop \d, delay \d; messages passed [1-9]`, stdout.String())
 	require.Contains(t, stdout.String(), "linearizable")

@@ -8,12 +8,12 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"strings"
 
 	"github.com/pkg/profile"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/quorate/quorate/internal/shared/cmdline"
 	"github.com/quorate/quorate/internal/shared/version"
 	"github.com/quorate/quorate/internal/simulation/programs"
 )
@@ -35,10 +35,15 @@ func main() {
 func run(args []string, stdout, stderr io.Writer) int {
 	p := &program{}
 	root := p.command()
-	root.SetArgs(doubleDashes(root, args))
-	root.SetOut(stdout)
+	root.SetArgs(cmdline.Normalize(root, args))
+	out := &cmdline.Output{Writer: stdout}
+	root.SetOut(out)
 	root.SetErr(stderr)
-	if err := root.Execute(); err != nil {
+	err := root.Execute()
+	if err == nil && p.code == exitOK { // any other result matters more than lost output
+		err = out.Err()
+	}
+	if err != nil {
 		fmt.Fprintf(stderr, "tracegen: %v\n", err)
 		return exitUsage
 	}
@@ -96,20 +101,25 @@ Exit codes: 0 all runs passed, 1 a run violated a property, 2 usage or I/O error
 		Example:       "  tracegen sim -seeds 1-20 -out out/sim\n  tracegen run -nodes 3 -seconds 10 -out out/run",
 		SilenceErrors: true,
 		SilenceUsage:  true,
+		Version:       version.OfProgram(),
+		Args:          noArgs,
+		RunE: func(*cobra.Command, []string) error {
+			return errors.New("nothing to do: use tracegen sim or tracegen run (see -help)")
+		},
 	}
 	p.sim.register(sim)
 	p.real.register(real)
 	for _, cmd := range []*cobra.Command{sim, real} {
-		addGroup(cmd, "Output", func(flags *pflag.FlagSet) {
+		cmdline.Group(cmd, "Output", func(flags *pflag.FlagSet) {
 			flags.StringVar(&p.out, "out", "", "`directory` for the runs (required); runs are never overwritten")
 			flags.BoolVar(&p.profile, "profile", false, "write a CPU profile of this process to -out")
 		})
 		_ = cmd.MarkFlagDirname("out")
 		cmd.Args = noArgs
-		cmd.SetUsageFunc(groupedUsage)
 		root.AddCommand(cmd)
 	}
-	p.addOldFlags(root, sim, real)
+	root.SetVersionTemplate("{{.Name}} {{.Version}}\n")
+	cmdline.ShowGroups(root)
 	return root
 }
 
@@ -120,45 +130,9 @@ func noArgs(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// addOldFlags adds the flags of both subcommands to the root command as hidden flags, for compatibility with
-// releases that had no subcommands. The flag -sim or -nodes selects the mode.
-func (p *program) addOldFlags(root, sim, real *cobra.Command) {
-	flags := root.Flags()
-	simulate, printVersion := flags.Bool("sim", false, ""), flags.Bool("version", false, "print the version")
-	_ = flags.MarkHidden("sim")
-	for _, cmd := range []*cobra.Command{sim, real} {
-		cmd.Flags().VisitAll(func(f *pflag.Flag) {
-			if hidden := *f; flags.Lookup(f.Name) == nil {
-				hidden.Hidden = true
-				flags.AddFlag(&hidden)
-			}
-		})
-	}
-	root.Args = noArgs
-	root.RunE = func(cmd *cobra.Command, args []string) error {
-		mode, chosen := "sim", sim
-		switch nodes := flags.Changed("nodes") && p.real.nodes != 0; {
-		case *printVersion:
-			fmt.Fprintln(cmd.OutOrStdout(), "tracegen", version.OfProgram())
-			return nil
-		case *simulate && nodes:
-			return errors.New("-sim and -nodes cannot be used together")
-		case nodes:
-			mode, chosen = "nodes", real
-		case !*simulate:
-			return errors.New("nothing to do: use tracegen sim or tracegen run (see -help)")
-		}
-		var others []string
-		flags.Visit(func(f *pflag.Flag) {
-			if f.Name != mode && f.Name != "version" && chosen.Flags().Lookup(f.Name) == nil {
-				others = append(others, "-"+f.Name)
-			}
-		})
-		if len(others) > 0 {
-			return fmt.Errorf("%s: not with -%s", strings.Join(others, ", "), mode)
-		}
-		return chosen.RunE(cmd, args)
-	}
+// completeFrom completes the value of a flag from a list.
+func completeFrom(cmd *cobra.Command, flag string, values ...string) {
+	_ = cmd.RegisterFlagCompletionFunc(flag, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp))
 }
 
 func (p *program) recordSim(cmd *cobra.Command, _ []string) error {

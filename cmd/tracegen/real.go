@@ -20,6 +20,7 @@ import (
 
 	"github.com/quorate/quorate/checker/linear"
 	"github.com/quorate/quorate/impl/kraftd"
+	"github.com/quorate/quorate/internal/shared/cmdline"
 	"github.com/quorate/quorate/traces"
 	"github.com/quorate/quorate/traces/event"
 	"github.com/quorate/quorate/traces/history"
@@ -52,7 +53,7 @@ type realRun struct {
 }
 
 func (r *realRun) register(cmd *cobra.Command) {
-	addGroup(cmd, "Cluster and load", func(flags *pflag.FlagSet) {
+	cmdline.Group(cmd, "Cluster and load", func(flags *pflag.FlagSet) {
 		flags.IntVar(&r.nodes, "nodes", 3, "number of processes, 1 to 8")
 		flags.IntVar(&r.seconds, "seconds", 10, "duration of the load, in seconds")
 		flags.IntVar(&r.workers, "workers", 8, "number of concurrent clients")
@@ -61,7 +62,7 @@ func (r *realRun) register(cmd *cobra.Command) {
 		flags.BoolVar(&r.calls, "calls", false, "also record state machine calls and append results")
 		flags.Uint64Var(&r.seed, "seed", 1, "seed that chooses faults and requests, and names the directory real-SEED")
 	})
-	addGroup(cmd, "Faults", func(flags *pflag.FlagSet) {
+	cmdline.Group(cmd, "Faults", func(flags *pflag.FlagSet) {
 		flags.IntVar(&r.crashes, "crashes", 3, "number of faults, spread over the run; half of the kills hit the leader, and one in six hits all nodes")
 		flags.StringVar(&r.faults, "faults", faultKill, "kinds of faults to inject: all, or a list of "+strings.Join(allFaults, ", "))
 	})

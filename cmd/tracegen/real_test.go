@@ -26,13 +26,13 @@ func TestRealRun(t *testing.T) {
 	}
 
 	// A run is not overwritten.
-	require.Equal(t, exitUsage, run([]string{"-nodes", "3", "-out", out}, io.Discard, io.Discard))
+	require.Equal(t, exitUsage, run([]string{"run", "-nodes", "3", "-out", out}, io.Discard, io.Discard))
 }
 
 // checkRealRun records and validates a run, and reports whether it did enough.
 func checkRealRun(t *testing.T, out string, seconds int) bool {
 	var stdout, stderr bytes.Buffer
-	code := run([]string{"-nodes", "3", "-crashes", "2", "-seconds", strconv.Itoa(seconds), "-snapshot-bytes", "3000", "-out", out}, &stdout, &stderr)
+	code := run([]string{"run", "-nodes", "3", "-crashes", "2", "-seconds", strconv.Itoa(seconds), "-snapshot-bytes", "3000", "-out", out}, &stdout, &stderr)
 	require.Equal(t, exitOK, code, "%s%s", stdout.String(), stderr.String())
 	require.Contains(t, stdout.String(), "linearizable")
 	trimmed := regexp.MustCompile(`snapshots taken [1-9]\d* installed \d+, log starts moved [1-9]`).MatchString(stdout.String())
@@ -61,9 +61,9 @@ func checkRealRun(t *testing.T, out string, seconds int) bool {
 
 func TestRealUsage(t *testing.T) {
 	out := t.TempDir()
-	for _, bad := range [][]string{{"-nodes", "-1"}, {"-nodes", "9"}, {"-crashes", "-1"}, {"-seconds", "0"}, {"-workers", "0"}, {"-snapshot-bytes", "-1"}, {"-faults", "fire"}, {"-sim"}} {
+	for _, bad := range [][]string{{"-nodes", "-1"}, {"-nodes", "9"}, {"-crashes", "-1"}, {"-seconds", "0"}, {"-workers", "0"}, {"-snapshot-bytes", "-1"}, {"-faults", "fire"}} {
 		var stdout, stderr bytes.Buffer
-		args := append([]string{"-nodes", "3", "-out", out}, bad...)
+		args := append([]string{"run", "-nodes", "3", "-out", out}, bad...)
 		require.Equal(t, exitUsage, run(args, &stdout, &stderr), "%v", bad)
 		require.NotEmpty(t, stderr.String())
 	}

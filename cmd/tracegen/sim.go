@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/checker/linear"
 	"github.com/quorate/quorate/impl/sim"
 	"github.com/quorate/quorate/internal/shared/campaign"
+	"github.com/quorate/quorate/internal/shared/cmdline"
 )
 
 // simulation is the mode that records simulated runs.
@@ -36,12 +37,12 @@ type simulation struct {
 }
 
 func (s *simulation) register(cmd *cobra.Command) {
-	addGroup(cmd, "Runs", func(flags *pflag.FlagSet) {
+	cmdline.Group(cmd, "Runs", func(flags *pflag.FlagSet) {
 		flags.StringVar(&s.seeds, "seeds", "1", "seeds to run, such as 7, 1-20 or 1-5,9")
 		flags.Int64Var(&s.ticks, "ticks", 0, "virtual milliseconds during which faults and clients are active (default: by seed)")
 		flags.Int64Var(&s.base.Steps, "steps", 0, "maximum replica steps while faults and clients are active (default: no limit)")
 	})
-	addGroup(cmd, "Whole programs", func(flags *pflag.FlagSet) {
+	cmdline.Group(cmd, "Whole programs", func(flags *pflag.FlagSet) {
 		flags.StringVar(&s.programs, "programs", "", "simulate these `programs` in turn: kraftd, memory, disk, or all; or only discovery, starts or volumes")
 		flags.BoolVar(&s.exact, "exact", false, "build them with a deterministic copy of Go's runtime (needs Go and the source). "+
 			"By default, that is done only to repeat a failure, and with -exact=false never")
@@ -51,7 +52,7 @@ func (s *simulation) register(cmd *cobra.Command) {
 		flags.BoolVar(&s.failingCalls, "failing-calls", false, "also fail calls to the disk and the machine, once for each call stack")
 		flags.BoolVar(&s.keepGoing, "keep-going", false, "do not stop after five failed runs")
 	})
-	addGroup(cmd, "Cluster", func(flags *pflag.FlagSet) {
+	cmdline.Group(cmd, "Cluster", func(flags *pflag.FlagSet) {
 		flags.IntVar(&s.base.Voters, "voters", 0, "number of voters, 1 to 9 (default: by seed)")
 		flags.IntVar(&s.base.Observers, "observers", 0, "number of observers, up to 9, or -1 for none (default: by seed)")
 		flags.IntVar(&s.base.Clients, "clients", 0, "number of clients (default: by seed)")
@@ -60,7 +61,7 @@ func (s *simulation) register(cmd *cobra.Command) {
 		flags.BoolVar(&s.base.Members, "members", false, "keep the voter set in the log, and change it (KIP-853)")
 		flags.BoolVar(&s.base.BeginsStatic, "begins-static", false, "with -members: voters are static until a leader upgrades kraft.version")
 	})
-	addGroup(cmd, "Faults", func(flags *pflag.FlagSet) {
+	cmdline.Group(cmd, "Faults", func(flags *pflag.FlagSet) {
 		flags.BoolVar(&s.base.NoFaults, "no-faults", false, "inject no crashes, message loss or delays")
 		flags.BoolVar(&s.noPauses, "no-pauses", false, "inject no process pauses or brief partitions")
 		flags.BoolVar(&s.base.LoseDisks, "lose-disks", false, "let crashes lose the disk, which can break safety")
@@ -71,8 +72,8 @@ func (s *simulation) register(cmd *cobra.Command) {
 		flags.BoolVar(&s.script, "script", false, "print each fault with its number")
 		flags.StringVar(&s.skip, "skip", "", "faults to omit, by the numbers that -script prints, such as 3,7-9,12-")
 	})
-	addGroup(cmd, "Validation", s.checking.register)
-	addGroup(cmd, "Output", func(flags *pflag.FlagSet) {
+	cmdline.Group(cmd, "Validation", s.checking.register)
+	cmdline.Group(cmd, "Output", func(flags *pflag.FlagSet) {
 		flags.BoolVar(&s.plain, "plain", false, "do not compress the files")
 		flags.BoolVar(&s.noEvents, "no-events", false, "write no files")
 		flags.BoolVar(&s.quiet, "quiet", false, "print only failed runs and the totals")

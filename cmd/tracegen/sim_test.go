@@ -27,7 +27,7 @@ func TestSim(t *testing.T) {
 	base := t.TempDir()
 	dirs := []string{filepath.Join(base, "a"), filepath.Join(base, "b")}
 	for _, dir := range dirs {
-		code, stdout, stderr := tracegen("-sim", "-seeds", "3-4,6", "-voters", "3", "-observers", "1", "-prevote", "on", "-ticks", "2000", "-out", dir)
+		code, stdout, stderr := tracegen("sim", "-seeds", "3-4,6", "-voters", "3", "-observers", "1", "-prevote", "on", "-ticks", "2000", "-out", dir)
 		require.Equal(t, exitOK, code, stderr)
 		require.Contains(t, stdout, "seed 6 ")
 		require.Contains(t, stdout, "total: ")
@@ -62,20 +62,20 @@ func TestSim(t *testing.T) {
 	require.NoError(t, err)
 	require.Contains(t, string(text), `"preVote": true`)
 
-	code, _, stderr := tracegen("-sim", "-seeds", "3", "-out", dirs[0])
+	code, _, stderr := tracegen("sim", "-seeds", "3", "-out", dirs[0])
 	require.Equal(t, exitUsage, code)
 	require.Contains(t, stderr, "not overwritten")
 }
 
 func TestSimPlain(t *testing.T) {
 	dir := t.TempDir()
-	code, stdout, stderr := tracegen("-sim", "-seeds", "8", "-no-faults", "-steps", "300", "-clients", "2", "-observers", "-1", "-plain", "-quiet", "-out", dir)
+	code, stdout, stderr := tracegen("sim", "-seeds", "8", "-no-faults", "-steps", "300", "-clients", "2", "-observers", "-1", "-plain", "-quiet", "-out", dir)
 	require.Equal(t, exitOK, code, stderr)
 	require.NotContains(t, stdout, "seed 8")
 	_, err := os.Stat(filepath.Join(dir, "seed-8", "node-1.ndjson"))
 	require.NoError(t, err)
 
-	code, _, stderr = tracegen("-sim", "-seeds", "9", "-no-events", "-out", dir)
+	code, _, stderr = tracegen("sim", "-seeds", "9", "-no-events", "-out", dir)
 	require.Equal(t, exitOK, code, stderr)
 	_, err = os.Stat(filepath.Join(dir, "seed-9"))
 	require.ErrorIs(t, err, os.ErrNotExist)
@@ -88,7 +88,7 @@ func TestSimViolated(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow with the race detector")
 	}
-	code, _, stderr := tracegen("-sim", "-seeds", "1-60", "-lose-disks", "-no-events", "-quiet", "-out", t.TempDir())
+	code, _, stderr := tracegen("sim", "-seeds", "1-60", "-lose-disks", "-no-events", "-quiet", "-out", t.TempDir())
 	require.Equal(t, exitViolated, code)
 	require.Regexp(t, `sim: seed \d+ .* step \d+`, stderr)
 }
@@ -96,21 +96,22 @@ func TestSimViolated(t *testing.T) {
 func TestSimUsage(t *testing.T) {
 	dir := t.TempDir()
 	for _, c := range []struct{ args, want string }{
-		{"-nodes 3 -members -lose-disks -observers 2 -out DIR", "-lose-disks, -members, -observers: not with -nodes"},
-		{"-sim -seed 3 -out DIR", "-seed: not with -sim"},
+		{"run -nodes 3 -members -out D", "unknown flag: --members"},
+		{"sim -seed 3 -out D", "unknown flag: --seed"},
+		{"-nodes 3 -out D", "unknown flag: --nodes"},
 		{"", "nothing to do"},
-		{"-sim", "-out is required"},
-		{"-sim -out D -seeds x", "-seeds"},
-		{"-sim -out D -seeds 5-4", "-seeds"},
-		{"-sim -out D -seeds -1", "-seeds"},
-		{"-sim -out D -voters 10", "10 voters"},
-		{"-sim -out D -observers 10", "10 observers"},
-		{"-sim -out D -prevote maybe", "want on or off"},
-		{"-sim -out D -ticks -1", "negative"},
-		{"-sim -out D -twice 3", "need -check"},
-		{"-sim -check -out D -parallel 0", "1 or more"},
-		{"-sim -out D extra", "extra"},
-		{"-sim -unknown", "unknown"},
+		{"sim", "-out is required"},
+		{"sim -out D -seeds x", "-seeds"},
+		{"sim -out D -seeds 5-4", "-seeds"},
+		{"sim -out D -seeds -1", "-seeds"},
+		{"sim -out D -voters 10", "10 voters"},
+		{"sim -out D -observers 10", "10 observers"},
+		{"sim -out D -prevote maybe", "want on or off"},
+		{"sim -out D -ticks -1", "negative"},
+		{"sim -out D -twice 3", "need -check"},
+		{"sim -check -out D -parallel 0", "1 or more"},
+		{"sim -out D extra", "extra"},
+		{"sim -unknown", "unknown"},
 	} {
 		var args []string
 		for _, a := range bytes.Fields([]byte(c.args)) {
@@ -137,10 +138,10 @@ func TestHelp(t *testing.T) {
 	require.Contains(t, stdout, "on\noff\n")
 }
 
-// TestSpellings checks that the subcommand and the old flags give the same result, with one dash or two.
+// TestSpellings checks that flags give the same result with one dash or two.
 func TestSpellings(t *testing.T) {
 	var first string
-	for _, args := range []string{"sim -observers -1 -no-events", "-sim -observers -1 -no-events", "--observers=-1 --no-events=true --sim"} {
+	for _, args := range []string{"sim -observers -1 -no-events", "sim --observers=-1 --no-events=true"} {
 		code, stdout, stderr := tracegen(append(strings.Fields(args), "-steps", "200", "-out", t.TempDir())...)
 		require.Equal(t, exitOK, code, stderr)
 		require.Contains(t, stdout, " 0 observers ")

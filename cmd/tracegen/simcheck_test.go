@@ -22,7 +22,7 @@ func TestSimCheck(t *testing.T) {
 		t.Skip("slow with the race detector")
 	}
 	dir := t.TempDir()
-	code, stdout, stderr := tracegen("-sim", "-check", "-seeds", "1-6", "-twice", "3", "-parallel", "2", "-ticks", "2000", "-out", dir)
+	code, stdout, stderr := tracegen("sim", "-check", "-seeds", "1-6", "-twice", "3", "-parallel", "2", "-ticks", "2000", "-out", dir)
 	require.Equal(t, exitOK, code, stderr)
 	require.Contains(t, stdout, "checked: 6 runs in ")
 	require.Contains(t, stdout, ", 0 failed; 2 made twice and compared; ")
@@ -31,7 +31,7 @@ func TestSimCheck(t *testing.T) {
 	require.NoError(t, err)
 	require.Empty(t, files)
 
-	code, stdout, stderr = tracegen("-sim", "-check", "-seeds", "3", "-for", "1ms", "-all-met", "-no-faults", "-ticks", "500", "-out", dir)
+	code, stdout, stderr = tracegen("sim", "-check", "-seeds", "3", "-for", "1ms", "-all-met", "-no-faults", "-ticks", "500", "-out", dir)
 	require.Equal(t, exitViolated, code, stdout)
 	require.Regexp(t, `rare events that never happened in \d+ runs: TruncatedDivergence, `, stderr)
 }
@@ -44,7 +44,7 @@ func TestSimCheckFails(t *testing.T) {
 	}
 	dir := t.TempDir()
 	// Only a long run can be halved. The first seed has no Pre-Vote, so the rules of a quick failover do not change its length.
-	code, stdout, stderr := tracegen("-sim", "-check", "-seeds", "39-100", "-lose-disks", "-quiet", "-out", dir)
+	code, stdout, stderr := tracegen("sim", "-check", "-seeds", "39-100", "-lose-disks", "-quiet", "-out", dir)
 	require.Equal(t, exitViolated, code, stdout)
 	first := regexp.MustCompile(`tracegen: seed (\d+): (.*)`).FindStringSubmatch(stderr)
 	require.NotNil(t, first, stderr)
@@ -89,11 +89,11 @@ func TestSimCheckArgs(t *testing.T) {
 		t.Skip("slow with the race detector")
 	}
 	for _, args := range [][]string{{"-without", "bug"}, {"-only", "bug"}, {"-skip", "x"}, {"-heals", "-1"}, {"-check", "-shrink", "-1"}} {
-		code, _, stderr := tracegen(append(append([]string{"-sim"}, args...), "-out", t.TempDir())...)
+		code, _, stderr := tracegen(append(append([]string{"sim"}, args...), "-out", t.TempDir())...)
 		require.Equal(t, exitUsage, code)
 		require.Contains(t, stderr, args[len(args)-2])
 	}
-	code, stdout, stderr := tracegen("-sim", "-only", "none", "-script", "-ticks", "1000", "-seeds", "1-3", "-no-events", "-out", t.TempDir())
+	code, stdout, stderr := tracegen("sim", "-only", "none", "-script", "-ticks", "1000", "-seeds", "1-3", "-no-events", "-out", t.TempDir())
 	require.Equal(t, exitOK, code, stderr)
 	require.NotContains(t, stdout, " ms ")
 	require.Contains(t, stdout, "progress after the faults, in rounds of timeouts: a leader within ")

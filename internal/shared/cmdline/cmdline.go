@@ -1,5 +1,5 @@
-// Package cmdline runs the cobra commands of kraftd. It adds the flag syntax of Go's package flag, groups
-// of flags in help, and exit codes.
+// Package cmdline has what the programs add to cobra: the flag syntax of Go's package flag, groups of flags in
+// help, and the detection of lost output. [Run] combines them with the exit codes of kraftd.
 package cmdline
 
 import (
@@ -18,9 +18,6 @@ const (
 	Failed = 1
 	Usage  = 2
 )
-
-// Width is the number of columns that help may use.
-const Width = 100
 
 // Exit is an error with an exit code. If Err is nil, the command has already reported the cause.
 type Exit struct {
@@ -45,20 +42,22 @@ func NoArgs(_ *cobra.Command, args []string) error {
 	return nil
 }
 
-// Run executes a command, prints its error, and returns the exit code.
+// Run executes a command, prints its error, and returns the exit code. A command whose output was lost has failed.
 func Run(root *cobra.Command, args []string, stdout, stderr io.Writer) int {
 	root.SilenceErrors, root.SilenceUsage = true, true
-	root.SetOut(stdout)
+	out := &Output{Writer: stdout}
+	root.SetOut(out)
 	root.SetErr(stderr)
+	if root.HasSubCommands() {
+		root.InitDefaultHelpCmd()
+		root.InitDefaultCompletionCmd() // it keeps the writer that it is created with
+	}
 	root.SetUsageTemplate(usageTemplate)
-	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error {
-		text, _, _ := strings.Cut(err.Error(), ": strconv.")
-		return Usagef("%s", text)
-	})
-	cmd, args, err := normalize(root, args)
+	root.SetFlagErrorFunc(flagError)
+	root.SetArgs(Normalize(root, args))
+	cmd, err := root.ExecuteC()
 	if err == nil {
-		root.SetArgs(args)
-		cmd, err = root.ExecuteC()
+		err = out.Err()
 	}
 	for cmd != root && cmd.Parent() != root {
 		cmd = cmd.Parent()
@@ -78,87 +77,25 @@ func Run(root *cobra.Command, args []string, stdout, stderr io.Writer) int {
 	return exit.Code
 }
 
-// normalize finds the command, and rewrites its flags as --name. Any flag may have one dash or two. Values
-// are left alone, even if they start with a dash, as a cluster id may.
-func normalize(root *cobra.Command, args []string) (*cobra.Command, []string, error) {
-	args = append([]string{}, args...) // must not be nil, or cobra reads os.Args
-	if len(args) > 0 && strings.HasPrefix(args[0], cobra.ShellCompRequestCmd) {
-		return root, args, nil
+// flagError turns an error of the flag parser into one of usage.
+func flagError(cmd *cobra.Command, err error) error {
+	if words := cmd.Flags().Args(); cmd.HasSubCommands() && cmd.RunE != nil && len(words) > 0 {
+		return cmd.RunE(cmd, words) // the flags belong to a misspelled subcommand, which its parent reports
 	}
-	cmd, i := root, 0
-	for ; i < len(args) && !strings.HasPrefix(args[i], "-"); i++ {
-		cmd, _, _ = root.Find(args[:i+1]) // an unknown command is reported on execution
+	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok {
+		return Usagef("flag provided but not defined: -%s", unknown.GetSpecifiedName())
 	}
-	if i > 0 && cmd.HasSubCommands() && cmd.Name() != args[i-1] {
-		return cmd, args[:i], nil // the flags belong to a misspelled command
-	}
-	cmd.InitDefaultHelpFlag()
-	for ; i < len(args) && args[i] != "--"; i++ {
-		if len(args[i]) < 2 || args[i][0] != '-' {
-			continue
-		}
-		name, value, hasValue := strings.Cut(strings.TrimPrefix(args[i][1:], "-"), "=")
-		f := cmd.Flag(name)
-		if f == nil && len(name) == 1 {
-			f = cmd.Flags().ShorthandLookup(name)
-		}
-		switch {
-		case f == nil:
-			return cmd, nil, Usagef("flag provided but not defined: -%s", name)
-		case hasValue:
-			args[i] = "--" + f.Name + "=" + value
-		default:
-			args[i] = "--" + f.Name
-			if f.NoOptDefVal == "" {
-				i++
-			}
-		}
-	}
-	return cmd, args, nil
+	text, _, _ := strings.Cut(err.Error(), ": strconv.")
+	return Usagef("%s", text)
 }
 
-// Alias adds a hidden second name for a flag.
-func Alias(flags *pflag.FlagSet, alias, name string) {
-	f := *flags.Lookup(name)
-	f.Name, f.Shorthand, f.Hidden = alias, "", true
-	flags.AddFlag(&f)
+// asDefined makes flags keep the order of their definition.
+func asDefined(flags *pflag.FlagSet) *pflag.FlagSet {
+	flags.SortFlags = false
+	return flags
 }
 
-const groupKey = "group"
-
-// Group calls define, and adds the flags that it creates to a command. Help lists them under the title.
-func Group(cmd *cobra.Command, title string, define func(*pflag.FlagSet)) {
-	flags := pflag.NewFlagSet(title, pflag.ContinueOnError)
-	flags.SortFlags, cmd.Flags().SortFlags = false, false
-	define(flags)
-	flags.VisitAll(func(f *pflag.Flag) { f.Annotations = map[string][]string{groupKey: {title}} })
-	cmd.Flags().AddFlagSet(flags)
-}
-
-// flagGroups formats the flags of a command, in the order of their definition.
-func flagGroups(cmd *cobra.Command) string {
-	var titles []string
-	groups := map[string]*pflag.FlagSet{}
-	cmd.Flags().SortFlags = false
-	cmd.Flags().VisitAll(func(f *pflag.Flag) {
-		title := "Flags"
-		if own := f.Annotations[groupKey]; own != nil {
-			title = own[0]
-		}
-		if groups[title] == nil {
-			titles, groups[title] = append(titles, title), pflag.NewFlagSet(title, pflag.ContinueOnError)
-			groups[title].SortFlags = false
-		}
-		groups[title].AddFlag(f)
-	})
-	var b strings.Builder
-	for _, title := range titles {
-		fmt.Fprintf(&b, "\n%s:\n%s", title, groups[title].FlagUsagesWrapped(Width))
-	}
-	return b.String()
-}
-
-func init() { cobra.AddTemplateFunc("flagGroups", flagGroups) }
+func init() { cobra.AddTemplateFunc("asDefined", asDefined) }
 
 const usageTemplate = `Usage:
   {{if .HasAvailableSubCommands}}{{.CommandPath}} COMMAND [flags]{{else}}{{.UseLine}}{{end}}
@@ -171,4 +108,4 @@ Examples:
 {{end}}{{end}}{{end}}{{if and .HasAvailableSubCommands (not .Groups)}}
 Commands:
 {{range .Commands}}  {{rpad .Name .NamePadding}}  {{.Short}}
-{{end}}{{end}}{{flagGroups .}}`
+{{end}}{{end}}{{flagGroups (asDefined .Flags)}}`

@@ -3,21 +3,23 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net/url"
 	"os"
 	"os/signal"
-	"slices"
 	"strings"
 	"syscall"
+
+	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/impl/registry/internal/checkpoint"
 	"github.com/quorate/quorate/impl/registry/internal/journal"
 	"github.com/quorate/quorate/impl/registry/internal/objects"
+	"github.com/quorate/quorate/internal/shared/cmdline"
 	"github.com/quorate/quorate/internal/shared/version"
-	"github.com/spf13/cobra"
 )
 
 // Opener opens the image store that a URL names.
@@ -38,8 +40,10 @@ func Main(openers map[string]Opener, args []string) int {
 	defer stop()
 	hideNewFiles()
 	root := (&command{openers: openers}).root()
-	root.SetArgs(normalise(root, args))
-	return code(root.ExecuteContext(ctx))
+	root.SetArgs(cmdline.Normalize(root, args))
+	out := &cmdline.Output{Writer: os.Stdout}
+	root.SetOut(out)
+	return code(cmp.Or(root.ExecuteContext(ctx), out.Err()))
 }
 
 func (c *command) root() *cobra.Command {
@@ -64,7 +68,7 @@ been trimmed, 4 the journal does not match the checkpoints.`,
 func versionCommand() *cobra.Command {
 	return &cobra.Command{
 		Use: "version", Short: "Print the version", Args: noArgs,
-		Run: func(*cobra.Command, []string) { fmt.Println("registry version", version.Number()) },
+		Run: func(cmd *cobra.Command, _ []string) { cmd.Println("registry version", version.Number()) },
 	}
 }
 
@@ -91,28 +95,6 @@ func noArgs(cmd *cobra.Command, args []string) error {
 		return usageError{fmt.Errorf("%s takes no arguments, but got %q", cmd.CommandPath(), args[0])}
 	}
 	return nil
-}
-
-// normalise lets long flags be written with a single dash, as in quorate and kraftd.
-func normalise(root *cobra.Command, args []string) []string {
-	args = slices.Clone(args)
-	for i, arg := range args {
-		if arg == "--" {
-			break
-		}
-		name, ok := strings.CutPrefix(arg, "-")
-		name, _, _ = strings.Cut(name, "=")
-		if ok && len(name) > 1 && known(root, name) {
-			args[i] = "-" + arg
-		}
-	}
-	return args
-}
-
-// known reports whether a command or one of its subcommands has a flag.
-func known(c *cobra.Command, flag string) bool {
-	return flag == "help" || c.Flags().Lookup(flag) != nil ||
-		slices.ContainsFunc(c.Commands(), func(sub *cobra.Command) bool { return known(sub, flag) })
 }
 
 // usageError is a mistake in the arguments.

@@ -149,12 +149,8 @@ func TestCommands(t *testing.T) {
 	require.Equal(t, 1, trace.Count(recorded, trace.Install))
 }
 
-// A flag may have one dash, as in the other commands. Values are left alone.
+// A flag may have one dash, as in the other commands.
 func TestOneDash(t *testing.T) {
-	root := new(command).root()
-	require.Equal(t,
-		[]string{"run", "--dir", "x", "--cluster-id", "-abc", "--every=1h", "--id", "-1", "-h", "--help", "-", "-what", "--", "-dir"},
-		normalise(root, []string{"run", "-dir", "x", "--cluster-id", "-abc", "-every=1h", "-id", "-1", "-h", "-help", "-", "-what", "--", "-dir"}))
 	require.Contains(t, do(t, exitUsage, "run", "-dir", "x", "-keep", "1"), "--keep is 1")
 }
 
