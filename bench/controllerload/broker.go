@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/quorate/quorate/impl/metadata"
+	"github.com/quorate/quorate/internal/shared/host"
 )
 
 const (
@@ -113,7 +114,7 @@ func (b *broker) run(ctx context.Context, registration *kmsg.BrokerRegistrationR
 			b.epoch.Store(resp.(*kmsg.BrokerRegistrationResponse).BrokerEpoch)
 			break
 		}
-		if sleep(ctx, retry) != nil {
+		if host.Sleep(ctx, retry) != nil {
 			return
 		}
 	}

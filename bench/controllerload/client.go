@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/impl/wire"
+	"github.com/quorate/quorate/internal/shared/host"
 )
 
 const (
@@ -134,8 +135,8 @@ func (l *client) call(ctx context.Context, q kmsg.Request, timeout time.Duration
 				return nil, fmt.Errorf("%T: %w", resp, code)
 			}
 		}
-		if err := sleep(ctx, backoff); err != nil {
-			return nil, err
+		if host.Sleep(ctx, backoff) != nil {
+			return nil, context.Cause(ctx)
 		}
 	}
 }

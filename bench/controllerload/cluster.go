@@ -18,6 +18,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/quorate/quorate/internal/shared/host"
 	"github.com/quorate/quorate/internal/shared/proxy"
 )
 
@@ -107,20 +108,11 @@ func (c *cluster) restartActive() error {
 // until waits for a condition.
 func until(ctx context.Context, done func() bool) error {
 	for !done() {
-		if err := sleep(ctx, 5*time.Millisecond); err != nil {
-			return err
+		if host.Sleep(ctx, 5*time.Millisecond) != nil {
+			return context.Cause(ctx)
 		}
 	}
 	return nil
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
 }
 
 // eachBroker runs a function for all brokers at once, and returns the first error.

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/quorate/quorate/impl/image"
+	"github.com/quorate/quorate/internal/shared/host"
 	"github.com/quorate/quorate/kafka/records"
 )
 
@@ -41,7 +42,7 @@ func (o *observer) fetch(ctx context.Context, reset func(), take func(*records.B
 	q.Topics = []kmsg.FetchRequestTopic{{TopicID: [16]byte{15: 1}, Partitions: []kmsg.FetchRequestTopicPartition{p}}}
 	resp, err := o.send(q, requestTimeout)
 	if err != nil || len(resp.(*kmsg.FetchResponse).Topics) == 0 {
-		sleep(ctx, backoff)
+		host.Sleep(ctx, backoff)
 		return nil
 	}
 	r := resp.(*kmsg.FetchResponse).Topics[0].Partitions[0]
@@ -51,7 +52,7 @@ func (o *observer) fetch(ctx context.Context, reset func(), take func(*records.B
 		if r.CurrentLeader.LeaderID > 0 {
 			o.c.active.Store(r.CurrentLeader.LeaderID - 1)
 		}
-		sleep(ctx, backoff)
+		host.Sleep(ctx, backoff)
 		return nil
 	}
 	o.leader.Store(o.node)
@@ -81,7 +82,7 @@ func (o *observer) fetch(ctx context.Context, reset func(), take func(*records.B
 		return err
 	})
 	if len(r.RecordBatches) > 0 && o.next.Load() == start {
-		sleep(ctx, backoff/5)
+		host.Sleep(ctx, backoff/5)
 	}
 	return err
 }
@@ -238,8 +239,8 @@ func (m *mirror) catchUp(ctx context.Context) error {
 		if end := resp.(*kmsg.DescribeQuorumResponse).Topics[0].Partitions[0].HighWatermark; end >= 0 {
 			return until(ctx, func() bool { return m.next.Load() >= end || m.err() != nil })
 		}
-		if err := sleep(ctx, backoff); err != nil { // a new leader has not committed yet
-			return err
+		if host.Sleep(ctx, backoff) != nil { // a new leader has not committed yet
+			return context.Cause(ctx)
 		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/quorate/quorate/impl/image"
+	"github.com/quorate/quorate/internal/shared/host"
 	"github.com/quorate/quorate/kafka/records"
 )
 
@@ -271,7 +272,8 @@ func (c *cluster) restart() error {
 	if err := c.measure(restartStep, c.restartController); err != nil {
 		return err
 	}
-	return sleep(c.ctx, c.heartbeatInterval())
+	host.Sleep(c.ctx, c.heartbeatInterval())
+	return context.Cause(c.ctx)
 }
 
 // restartController ends with the first write after the kill.

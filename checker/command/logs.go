@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/ask"
 	"github.com/quorate/quorate/checker/internal/conform"
+	"github.com/quorate/quorate/internal/shared/charset"
 )
 
 // openLogs opens files. The caller must call closeAll, even after an error.
@@ -25,7 +26,7 @@ func openLogs(names []string) (logs []conform.Log, closeAll func(), err error) {
 		if err != nil {
 			return nil, closeAll, err
 		}
-		files, logs = append(files, f), append(logs, conform.Log{Name: name, Reader: f})
+		files, logs = append(files, f), append(logs, conform.Log{Name: name, Reader: charset.NewReader(f)})
 	}
 	return logs, closeAll, nil
 }

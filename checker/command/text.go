@@ -6,6 +6,8 @@ import (
 	"io"
 	"os"
 	"unicode/utf8"
+
+	"github.com/quorate/quorate/internal/shared/charset"
 )
 
 // Size limits, in bytes, for files that are read into memory.
@@ -14,17 +16,17 @@ const (
 	maxITF    = 8 << 20 // an ITF trace, as written by Apalache
 )
 
-// readText reads a UTF-8 file and strips any byte order mark. It rejects a file that exceeds the size limit.
+// readText reads a text file as UTF-8. It rejects a file that exceeds the size limit.
 func readText(path string, most int) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
-	return readAllText(f, path, most)
+	return readAllText(charset.NewReader(f), path, most)
 }
 
-// readAllText is like readText for an open file.
+// readAllText is like readText for a file that is open and decoded.
 func readAllText(f io.Reader, path string, most int) ([]byte, error) {
 	text, err := io.ReadAll(io.LimitReader(f, int64(most)+1))
 	switch {
@@ -38,5 +40,5 @@ func readAllText(f io.Reader, path string, most int) ([]byte, error) {
 	if !bytes.Contains(text, []byte("\n")) { // classic Mac OS line endings
 		text = bytes.ReplaceAll(text, []byte("\r"), []byte("\n"))
 	}
-	return bytes.TrimPrefix(text, []byte("\ufeff")), nil
+	return text, nil
 }

@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/internal/shared/wordwrap"
 )
 
 // Measures of a drawing, in pixels. Text is monospaced, so that its width is known
@@ -384,18 +385,7 @@ func (a *layout) heading() {
 }
 
 // Fold wraps text into lines of at most width characters.
-func Fold(text string, width int) []string {
-	var lines []string
-	for _, word := range strings.Fields(text) {
-		last := len(lines) - 1
-		if last >= 0 && utf8.RuneCountInString(lines[last])+1+utf8.RuneCountInString(word) <= width {
-			lines[last] += " " + word
-		} else {
-			lines = append(lines, word)
-		}
-	}
-	return lines
-}
+func Fold(text string, width int) []string { return wordwrap.Lines(strings.Fields(text), width, "") }
 
 // row lays out state n. fill puts the cards on the lifelines, and the lines that belong to no process go next to
 // them.

@@ -55,7 +55,8 @@ func TestBadPlans(t *testing.T) {
 		"[[check]]\nmodels = ['commit']\nflags = ['--resume=x']": "not allowed",
 		"[[mutations]]": "names no mutation",
 		"[[check]]\nmodels = ['commit']\nflags = ['-set', 'x=1']": "unknown constant",
-		"\xff\xfe[\x00": "save it as UTF-8",
+		"[\x00":                   "save it as UTF-8",
+		"\xff\xfex\x00=\x001\x00": "unknown key x",
 	} {
 		require.NoError(t, os.WriteFile("plan.toml", []byte(plan), 0o644))
 		code, _, stderr := quorate("campaign", "run", "plan.toml")

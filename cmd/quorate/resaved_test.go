@@ -46,7 +46,7 @@ func TestResavedFiles(t *testing.T) {
 	for _, c := range []struct {
 		name, text string
 		command    func(file string) []string
-		packed     bool // whether the file may be compressed or in UTF-16
+		packed     bool // whether the file may be compressed
 	}{
 		{"models.toml", "# of two\n[[model]]\nname = 'small'\nvoters = 2\nepochs = 1\n", func(file string) []string { return []string{"check", "-file", file} }, false},
 		{"t.itf.json", "{\"vars\": [\"A\"],\n\"states\": [{\"A\": {\"role\": \"Unattached\"}},\n{\"A\": {\"role\": \"Candidate\"}}]}\n", func(file string) []string { return []string{"replay", "-model", "election", file} }, false},
@@ -64,7 +64,7 @@ func TestResavedFiles(t *testing.T) {
 		require.Empty(t, errs, c.name)
 		for name, form := range forms {
 			_, got, errs := ask(form(c.text))
-			if !c.packed && (name == "of UTF-16" || strings.HasPrefix(name, "compressed")) {
+			if !c.packed && strings.HasPrefix(name, "compressed") {
 				require.Contains(t, errs, "not UTF-8 text", "%s %s", c.name, name)
 				continue
 			}

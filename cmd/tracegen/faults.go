@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/quorate/quorate/internal/shared/host"
 	"github.com/quorate/quorate/traces/history"
 )
 
@@ -84,7 +85,7 @@ func (x *chaos) run(ctx context.Context, seed uint64, faults []string, count int
 		for i := range n {
 			// Pick a random time in the slot that leaves time for a restart and an election.
 			until := x.load.began.Add(time.Duration(i)*slot + slot/2 + time.Duration(random.Int64N(int64(slot)/2+1)))
-			if !sleep(ctx, time.Until(until)) {
+			if host.Sleep(ctx, time.Until(until)) != nil {
 				return
 			}
 			err := x.fault(ctx, kinds[i%len(kinds)], random, slot)
@@ -120,7 +121,7 @@ func (x *chaos) fault(ctx context.Context, kind string, random *rand.Rand, slot 
 		i := random.IntN(len(x.c.all))
 		note = fmt.Sprintf("node %d", i+1)
 		if err = x.c.signal(i, stopSignal); err == nil {
-			sleep(ctx, lasts)
+			host.Sleep(ctx, lasts)
 			err = x.c.signal(i, continueSignal)
 		}
 	case faultFull:
@@ -129,7 +130,7 @@ func (x *chaos) fault(ctx context.Context, kind string, random *rand.Rand, slot 
 		err = x.full(ctx, i, lasts)
 	default:
 		note = x.disturb(kind, random)
-		sleep(ctx, lasts)
+		host.Sleep(ctx, lasts)
 		x.c.net.heal()
 	}
 	x.load.mark(history.Mark{What: kind, From: from, To: x.load.now(), Note: note})
@@ -162,7 +163,7 @@ func (x *chaos) kill(ctx context.Context, random *rand.Rand) error {
 	if x.long && random.IntN(3) == 0 {
 		down += 3 * time.Second // long enough to need a snapshot
 	}
-	if !sleep(ctx, down) {
+	if host.Sleep(ctx, down) != nil {
 		return nil
 	}
 	for _, v := range victims {
@@ -217,11 +218,11 @@ func (x *chaos) full(ctx context.Context, i int, d time.Duration) error {
 	if err := p.disk.fill(); err != nil {
 		return err
 	}
-	sleep(ctx, d)
+	host.Sleep(ctx, d)
 	if err := p.disk.free(); err != nil {
 		return err
 	}
-	sleep(ctx, 300*time.Millisecond) // the process may be about to exit
+	host.Sleep(ctx, 300*time.Millisecond) // the process may be about to exit
 	return x.c.start(i)
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/checker/linear"
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/internal/shared/host"
 	"github.com/quorate/quorate/traces/history"
 )
 
@@ -84,7 +85,7 @@ func (l *load) newWorker(n int) *worker {
 func (l *load) work(ctx context.Context, n int) {
 	w := l.newWorker(n)
 	defer w.close()
-	for sleep(ctx, time.Duration(w.random.Int64N(int64(pause)))) {
+	for host.Sleep(ctx, time.Duration(w.random.Int64N(int64(pause)))) == nil {
 		if w.random.IntN(5) < 3 {
 			w.append()
 		} else {
@@ -202,12 +203,12 @@ func (l *load) converge(ctx context.Context) error {
 	w := l.newWorker(1 << 20)
 	defer w.close()
 	for !w.append() {
-		if !sleep(ctx, 50*time.Millisecond) {
+		if host.Sleep(ctx, 50*time.Millisecond) != nil {
 			return errors.New("no append was acknowledged after the faults ended")
 		}
 	}
 	for !settled(l.states(ctx)) {
-		if !sleep(ctx, 20*time.Millisecond) {
+		if host.Sleep(ctx, 20*time.Millisecond) != nil {
 			return errors.New("the nodes did not converge after the faults ended")
 		}
 	}

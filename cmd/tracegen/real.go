@@ -296,16 +296,6 @@ func (r *realRun) underLoad(ctx context.Context, x *chaos, faults []string) (bro
 	return c.stopAll(), nil
 }
 
-// sleep waits for d or until the context is done.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}
-
 func writeHistory(path string, h *history.History) error {
 	w, err := history.Create(path, h.Header)
 	if err != nil {

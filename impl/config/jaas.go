@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/quorate/quorate/internal/shared/charset"
 )
 
 // loginModule is an entry of a JAAS configuration.
@@ -106,7 +108,8 @@ func parseJAAS(text string) (loginModule, error) {
 
 // parseJAASFile parses a JAAS file, whose sections have the form "Name { module… };".
 func parseJAASFile(text string) (map[string][]loginModule, error) {
-	p := jaasParser{token: fileToken, rest: strings.TrimPrefix(text, "\ufeff")}
+	text = charset.Decode(text)
+	p := jaasParser{token: fileToken, rest: text}
 	sections := map[string][]loginModule{}
 	fail := func(err error) (map[string][]loginModule, error) {
 		return nil, fmt.Errorf("line %d: %w", 1+strings.Count(text[:len(text)-len(p.rest)], "\n"), err)

@@ -13,6 +13,8 @@ import (
 	"strings"
 	"unicode/utf16"
 	"unicode/utf8"
+
+	"github.com/quorate/quorate/internal/shared/charset"
 )
 
 // Entry is a key with its value. If a key occurs twice, the last entry wins.
@@ -37,10 +39,11 @@ func (e *Error) Error() string { return fmt.Sprintf("line %d: %s", e.Line, e.Rea
 // is not an entry, and a byte order mark is not part of the first key. The error is an [*Error].
 func Parse(text []byte) ([]Entry, error) {
 	var entries []Entry
-	if len(text) >= 6 && (text[2]|text[4] == 0) != (text[3]|text[5] == 0) { // in UTF-16, every other byte of ASCII text is zero
+	// Kafka cannot read UTF-16, in which every other byte of ASCII text is zero, and must be able to use the same files.
+	if len(text) >= 6 && (text[2]|text[4] == 0) != (text[3]|text[5] == 0) {
 		return nil, &Error{Line: 1, Reason: "is UTF-16: save it as UTF-8"}
 	}
-	r := reader{rest: strings.TrimPrefix(string(text), "\ufeff"), line: 1}
+	r := reader{rest: string(charset.Decode(text)), line: 1}
 	for {
 		line, number, ok := r.next()
 		if !ok {

@@ -1,7 +1,6 @@
 package doctor
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"maps"
@@ -16,6 +15,7 @@ import (
 	"github.com/quorate/quorate/internal/doctor/diagnosis"
 	"github.com/quorate/quorate/internal/doctor/logline"
 	"github.com/quorate/quorate/internal/shared/bundle"
+	"github.com/quorate/quorate/internal/shared/charset"
 )
 
 // configuration is a node's properties file, without its secrets.
@@ -40,7 +40,7 @@ func (r *Report) readConfiguration(f bundle.File) bool {
 		return false
 	}
 	text, err := os.ReadFile(f.Path)
-	text = bytes.TrimPrefix(text, []byte("\ufeff"))
+	text = charset.Decode(text)
 	if err != nil || !rolesLine.Match(text) || loggedLine.Match(text) { // the log reader reports the error
 		return false
 	}

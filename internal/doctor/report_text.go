@@ -6,7 +6,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
-	"unicode/utf8"
+
+	"github.com/quorate/quorate/internal/shared/wordwrap"
 )
 
 // Headline returns the verdict and the summary as a sentence. Scripts may match it, so a limit follows separately.
@@ -156,23 +157,7 @@ func wrapLine(line string, width int) string {
 	if width <= 0 || strings.HasPrefix(text, "$ ") {
 		return line
 	}
-	var b strings.Builder
 	indent := line[:len(line)-len(text)]
-	b.WriteString(indent)
-	column := len(indent)
-	for i, word := range strings.Split(strings.TrimSuffix(text, "\n"), " ") {
-		length := utf8.RuneCountInString(word)
-		switch {
-		case i == 0:
-		case column+1+length > width && word != "$": // only a command begins a line with that sign
-			b.WriteString("\n  " + indent)
-			column = len(indent) + 2
-		default:
-			b.WriteString(" ")
-			column++
-		}
-		b.WriteString(word)
-		column += length
-	}
-	return b.String() + "\n"
+	lines := wordwrap.Lines(strings.Split(strings.TrimSuffix(text, "\n"), " "), width-len(indent), "  ")
+	return indent + strings.Join(lines, "\n"+indent) + "\n"
 }

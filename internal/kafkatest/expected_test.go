@@ -21,7 +21,7 @@ func TestExpectedBugsAsPeopleSaveThem(t *testing.T) {
 		require.NoError(t, err)
 		assert.Equal(t, []string{"split-brain", "KAFKA-19605"}, names, "%q", text)
 	}
-	for text, want := range map[string]string{"\nsplit-brian": "line 2", "\xff\xfes\x00": "UTF-16"} {
+	for text, want := range map[string]string{"\nsplit-brian": "line 2", "s\x00": "UTF-16"} {
 		_, err := ParseExpected(text)
 		assert.ErrorContains(t, err, want)
 	}

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/quorate/quorate/internal/shared/charset"
 )
 
 // Script describes a run: a cluster, and the commands that are applied to it.
@@ -104,10 +106,11 @@ func (s *Script) String() string {
 
 // linesOf returns the lines of a file in lower case, without comments.
 func linesOf(text string) ([]string, error) {
+	text = charset.Decode(text)
 	if strings.ContainsRune(text, 0) {
-		return nil, errors.New("the file is UTF-16 or binary; save it as UTF-8")
+		return nil, errors.New("the file is binary, or UTF-16 without a byte order mark; save it as UTF-8")
 	}
-	lines := strings.Split(strings.NewReplacer("\r\n", "\n", "\r", "\n", "\ufeff", "").Replace(text), "\n")
+	lines := strings.Split(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text), "\n")
 	for i, line := range lines {
 		lines[i], _, _ = strings.Cut(strings.ToLower(line), "#")
 	}

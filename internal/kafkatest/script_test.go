@@ -37,7 +37,7 @@ func TestScriptAsPeopleSaveIt(t *testing.T) {
 func TestScriptErrorsNameTheCause(t *testing.T) {
 	for text, want := range map[string]string{
 		"# nothing":              "the script is empty",
-		"\xff\xfei\x00n\x00":     "UTF-16",
+		"i\x00n\x00":             "UTF-16",
 		"elect":                  "line 1: a script has one init line",
 		"init\ninit":             "line 2: a script has one init line",
 		"init voter=3":           `unknown setting "voter"`,

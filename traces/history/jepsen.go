@@ -22,7 +22,7 @@ func isJepsen(lines *ndjson.Lines) bool {
 	if beginsJepsenText(lines) {
 		return true
 	}
-	b = bytes.TrimLeft(bytes.TrimPrefix(b, []byte("\ufeff")), " \t\r\n,([")
+	b = bytes.TrimLeft(b, " \t\r\n,([")
 	within, isMap := bytes.CutPrefix(b, []byte("{"))
 	return len(b) > 0 && (b[0] == '#' || b[0] == ';' || isMap && bytes.HasPrefix(bytes.TrimLeft(within, " \t\r\n,"), []byte(":")))
 }

@@ -34,7 +34,7 @@ var logPrefix = regexp.MustCompile(`^\[\w`)
 // beginsJepsenText reports whether a file is text, and neither JSON nor EDN. The first operation may be anywhere in it.
 func beginsJepsenText(lines *ndjson.Lines) bool {
 	head, err := lines.Peek(4096)
-	head = bytes.TrimLeft(head, "\ufeff \t\r\n,")
+	head = bytes.TrimLeft(head, " \t\r\n,")
 	if len(head) == 0 || bytes.IndexByte(head, 0) >= 0 {
 		return false
 	}

@@ -12,6 +12,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/quorate/quorate/internal/shared/bundle"
+	"github.com/quorate/quorate/internal/shared/charset"
 )
 
 // LogDir is the directory of the metadata log, below log.dirs or metadata.log.dir.
@@ -133,7 +134,7 @@ func renamed(f bundle.File) (*replica, error) {
 	if len(head) > 16 && head[0] == 0 && head[16] == 2 { // the high byte of an offset, and the magic byte
 		return &replica{Copy: Copy{Name: f.Name}, segments: []file{{path: f.Path, name: f.Name, base: -1}}}, nil
 	}
-	narrow := bytes.TrimLeft(bytes.ReplaceAll(head, []byte{0}, nil), "\xff\xfe") // of UTF-16
+	narrow := bytes.ReplaceAll(charset.Decode(head), []byte{0}, nil) // UTF-16 may lack its byte order mark
 	what := "the file does not begin with a metadata log batch"
 	switch {
 	case len(head) == 0:

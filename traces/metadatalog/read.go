@@ -28,7 +28,7 @@ func (f *file) batches() iter.Seq2[*records.Batch, error] {
 				return
 			}
 			defer in.Close()
-			source := in.Reader
+			source := in.Reader.Reader
 			if problem != nil {
 				source = bufio.NewReaderSize(in, maxResumedBatch)
 				next, found := seekBatch(source, at+1)

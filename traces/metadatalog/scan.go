@@ -13,6 +13,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kbin"
 
+	"github.com/quorate/quorate/internal/shared/charset"
 	"github.com/quorate/quorate/kafka/records"
 )
 
@@ -156,7 +157,7 @@ func (l *replica) scanOthers(damaged func(kind, name string, err error)) (lastEp
 			defer in.Close()
 			var text []byte
 			if text, err = io.ReadAll(io.LimitReader(in, 64<<20)); err == nil {
-				err = parse(strings.TrimPrefix(string(text), "\ufeff"))
+				err = parse(string(charset.Decode(text)))
 			}
 		}
 		if err != nil {

@@ -2,12 +2,13 @@ package conform
 
 import (
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/tidwall/gjson"
+
+	"github.com/quorate/quorate/internal/shared/dates"
 )
 
 // takeHeader removes the attributes that the logger itself wrote, and returns the message. These are the layouts:
@@ -91,26 +92,10 @@ func (e *event) findTime(msg int) int {
 	return -1
 }
 
-// parseTime parses a date, or a Unix time since 1973 in seconds, milliseconds, microseconds or nanoseconds.
+// parseTime parses a date, or a number as a Unix time.
 func parseTime(v gjson.Result) (time.Time, bool) {
 	if v.Type == gjson.Number {
-		switch {
-		case v.Num < 1e8:
-			return time.Time{}, false
-		case v.Num >= 1e17:
-			return time.Unix(0, v.Int()), true
-		}
-		unit := int64(time.Second)
-		for limit := 1e11; v.Num >= limit; limit *= 1000 {
-			unit /= 1000
-		}
-		whole, fraction := math.Modf(v.Num)
-		return time.Unix(0, int64(whole)*unit+int64(fraction*float64(unit))), true
+		return dates.Unix(v.Raw)
 	}
-	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04:05Z0700", "2006-01-02 15:04:05Z07:00", time.DateTime} {
-		if at, err := time.Parse(layout, v.Str); err == nil {
-			return at, true
-		}
-	}
-	return time.Time{}, false
+	return dates.Parse(v.Str)
 }

@@ -5,7 +5,6 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"time"
@@ -106,9 +105,6 @@ func newStream(log Log, m *messages, timed bool) *stream {
 	return s
 }
 
-// trim removes a byte order mark and spaces.
-func trim(line []byte) []byte { return bytes.TrimSpace(bytes.TrimPrefix(line, []byte("\ufeff"))) }
-
 // tooDeep reports whether the brackets outside the strings of a line exceed maxDepth.
 func tooDeep(line []byte) bool {
 	depth, quoted := 0, false
@@ -133,7 +129,7 @@ func IsTrace(log *Log) bool {
 	buffered := bufio.NewReaderSize(log.Reader, 1<<20)
 	log.Reader = buffered
 	head, _ := buffered.Peek(buffered.Size())
-	line, _, more := bytes.Cut(trim(head), []byte("\n"))
+	line, _, more := bytes.Cut(bytes.TrimSpace(head), []byte("\n"))
 	has := func(key string) bool { return gjson.GetBytes(line, key).Type == gjson.String }
 	if tooDeep(line) {
 		return false // parse returns the error.
@@ -156,7 +152,7 @@ func (s *stream) window(from, to int) error {
 	}
 	for s.first+len(s.events) <= to && s.lines.Scan() {
 		s.line++
-		e, err := s.parse(trim(s.lines.Bytes()))
+		e, err := s.parse(bytes.TrimSpace(s.lines.Bytes()))
 		if err != nil {
 			return fmt.Errorf("%s:%d: %w", s.name, s.line, err)
 		} else if e != nil {
@@ -205,9 +201,6 @@ func (s *stream) parse(line []byte) (_ *event, err error) {
 		return nil, nil
 	}
 	e := &event{line: s.line, text: string(line), attributes: make([]attribute, 0, 4)}
-	if line[0] >= 0xfe {
-		return nil, errors.New("the log is in UTF-16: save it as UTF-8")
-	}
 	if tooDeep(line) {
 		return nil, fmt.Errorf("the line nests more than %d arrays or objects", maxDepth)
 	}

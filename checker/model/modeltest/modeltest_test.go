@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"golang.org/x/text/encoding/unicode"
 
 	"github.com/quorate/quorate/checker/command"
 	"github.com/quorate/quorate/checker/examples/jobs"
@@ -231,4 +232,15 @@ func TestPassNamesTheBound(t *testing.T) {
 	log := &logRecorder{TB: t}
 	modeltest.Check(log, m)
 	require.Contains(t, log.text, "counter holds: 5 states; the bound small cut steps from 1 of them")
+}
+
+func TestLogInUTF16(t *testing.T) {
+	const log = `{"msg":"Put","job":"a"}` + "\n"
+	saved, err := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(log)
+	require.NoError(t, err)
+	want, err := modeltest.Validate(t.Context(), jobs.Model(), modeltest.Logs{Readers: []io.Reader{strings.NewReader(log)}})
+	require.NoError(t, err, want)
+	got, err := modeltest.Validate(t.Context(), jobs.Model(), modeltest.Logs{Readers: []io.Reader{strings.NewReader(saved)}})
+	require.NoError(t, err, got)
+	require.Equal(t, want, got)
 }

@@ -14,6 +14,8 @@ import (
 	"hash"
 	"sync"
 	"unicode/utf8"
+
+	"github.com/quorate/quorate/internal/shared/charset"
 )
 
 // MinKeyBytes is the length of the shortest key. A reader who can guess the key can test guesses at everything else.
@@ -31,7 +33,7 @@ func CheckKey(key []byte) error {
 // KeyIn returns the key in a file's content. If that is text, a byte order mark and the space around it do not count.
 func KeyIn(content []byte) ([]byte, error) {
 	if utf8.Valid(content) {
-		content = bytes.TrimSpace(bytes.TrimPrefix(content, []byte("\ufeff")))
+		content = bytes.TrimSpace(charset.Decode(content))
 	}
 	return content, CheckKey(content)
 }

@@ -5,6 +5,8 @@ import (
 	"encoding/csv"
 	"slices"
 	"strings"
+
+	"github.com/quorate/quorate/internal/shared/dates"
 )
 
 // table reads the CSV export of a log search: a header, and a row for each line or entry.
@@ -34,7 +36,7 @@ const maxReversed = 32 << 20
 
 // newTable returns the table that a file's first line begins, or nil if that line is no header with a message column.
 func newTable(header string) *table {
-	if len(header) > Longest || lastDate(header) != 0 {
+	if len(header) > Longest || dates.Last(header) != 0 {
 		return nil
 	}
 	for _, comma := range ",;\t" {
@@ -47,7 +49,7 @@ func newTable(header string) *table {
 			switch {
 			case slices.Contains(messageKeys, name), name == "content":
 				t.message = i
-			case slices.Contains(dates, strings.Trim(name, "@_")):
+			case slices.Contains(dateKeys, strings.Trim(name, "@_")):
 				t.time = i
 			case name == "level":
 				t.level = i
@@ -106,7 +108,7 @@ func (t *table) add(n numbered, to *streams) {
 func (t *table) flush(to *streams) {
 	var first, last int64
 	for _, r := range t.rows {
-		if when := lastDate(r.text[:min(len(r.text), longestMark)]); when != 0 {
+		if when := dates.Last(r.text[:min(len(r.text), longestMark)]); when != 0 {
 			first, last = cmp.Or(first, when), when
 		}
 	}

@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/quorate/quorate/internal/shared/dates"
 )
 
 // Find extracts an entry from a line, whatever a log pattern or a collector has put around it:
@@ -134,7 +136,7 @@ func inText(s string) (l Entry, ok bool) {
 	if strings.HasSuffix(head, " main ERROR") || head == "main ERROR" {
 		l.Logger = StatusLogger
 	}
-	l.When = lastDate(head)
+	l.When = dates.Last(head)
 	l.Text = strings.TrimSpace(l.Text)
 	// Remove a class name that follows the message, and anything after it.
 	for at, most := len(l.Text), len(l.Text)-Longest; !OfProtocol(l.Logger); {

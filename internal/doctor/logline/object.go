@@ -8,7 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
+
+	"github.com/quorate/quorate/internal/shared/dates"
 )
 
 // maxQuoteDepth is the maximum depth of JSON quoted inside JSON, as when a collector wraps a JSON layout.
@@ -105,7 +106,7 @@ func inField(value string) (l Entry, ok bool) {
 	value = strings.TrimSpace(plain(value))
 	// A client's text may have line breaks.
 	if before, text, after, _ := cutClientText(value); text+after != "" && attributesBegin(value) < 0 {
-		if lastDate(before) == 0 { // without a layout, no logger ends the message
+		if dates.Last(before) == 0 { // without a layout, no logger ends the message
 			value = before + omitted
 		} else if text != "" {
 			value = before + omitted + after
@@ -228,82 +229,16 @@ func several(s string) bool {
 	return found
 }
 
-// dates are the fields in which collectors and layouts put the time of an entry.
-var dates = []string{"timestamp", "time", "ts", "date", "timemillis", "epochsecond", "timestampseconds", "realtime_timestamp"}
+// dateKeys are the fields in which collectors and layouts put the time of an entry.
+var dateKeys = []string{"timestamp", "time", "ts", "date", "timemillis", "epochsecond", "timestampseconds", "realtime_timestamp"}
 
 // dateOf parses a date field, which may be a Unix timestamp. It returns 0 for other fields.
 func dateOf(key, value string) int64 {
-	if !slices.Contains(dates, strings.Trim(strings.ToLower(key), "@_")) {
+	if !slices.Contains(dateKeys, strings.Trim(strings.ToLower(key), "@_")) {
 		return 0
 	}
-	whole, fraction, _ := strings.Cut(value, ".")
-	if n, err := strconv.ParseInt(whole, 10, 64); err == nil {
-		for _, second := range []int64{1, 1e3, 1e6, 1e9} {
-			if n/second > 1e9 && n/second < 4e9 { // from 2001 to 2096
-				return n*(1e9/second) + int64(afterSeconds("."+fraction))/second
-			}
-		}
-		return 0
+	if at, ok := dates.Unix(value); ok && at.Unix() > 1e9 && at.Unix() < 4e9 { // from 2001 to 2096
+		return at.UnixNano()
 	}
-	return lastDate(value)
-}
-
-// lastDate returns the last timestamp in s, in nanoseconds since 1970, or 0 if there is none. If a collector has
-// prefixed its own timestamp, the last one is Kafka's. A time without a date is placed in 1970.
-func lastDate(s string) int64 {
-	alone := int64(0)
-	for at := len(s) - len("15:04:05"); at >= 0; at-- {
-		if s[at+2] != ':' || s[at+5] != ':' || at > 0 && s[at-1] >= '0' && s[at-1] <= '9' {
-			continue
-		}
-		clock, err := time.Parse(time.TimeOnly, s[at:at+8])
-		if err != nil {
-			continue
-		}
-		hour, minute, second := clock.Clock()
-		since := time.Duration(hour)*time.Hour + time.Duration(minute)*time.Minute + time.Duration(second)*time.Second + afterSeconds(s[at+8:])
-		if day, ok := dayBefore(s[:at]); ok {
-			return day.Add(since).UnixNano()
-		}
-		if alone == 0 {
-			alone = int64(since)
-		}
-	}
-	return alone
-}
-
-// days lists the date formats that log4j and log collectors put before a time.
-var days = []string{"2006-01-02", "2006/01/02", "20060102", "02 Jan 2006", "02/Jan/2006", "Jan 02, 2006", "Jan 2, 2006", "02.01.2006"}
-
-func dayBefore(s string) (time.Time, bool) {
-	s = strings.TrimRight(s, "T @:")
-	for _, layout := range days {
-		if at := len(s) - len(layout); at >= 0 {
-			if day, err := time.Parse(layout, s[at:]); err == nil {
-				return day, true
-			}
-		}
-	}
-	return time.Time{}, false
-}
-
-// afterSeconds returns the adjustment for the fraction and the time zone that follow a timestamp's seconds.
-func afterSeconds(s string) time.Duration {
-	var d time.Duration
-	if s != "" && (s[0] == ',' || s[0] == '.') {
-		n := 1
-		for unit := 100 * time.Millisecond; n < len(s) && s[n] >= '0' && s[n] <= '9'; unit, n = unit/10, n+1 {
-			d += time.Duration(s[n]-'0') * unit
-		}
-		s = s[n:]
-	}
-	for _, layout := range []string{"-07:00", "-0700"} {
-		if len(s) >= len(layout) && (s[0] == '+' || s[0] == '-') {
-			if zone, err := time.Parse(layout, s[:len(layout)]); err == nil {
-				_, ahead := zone.Zone()
-				return d - time.Duration(ahead)*time.Second
-			}
-		}
-	}
-	return d
+	return dates.Last(value) // if a collector has prefixed its own timestamp, the last one is Kafka's
 }

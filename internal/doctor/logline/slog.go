@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/quorate/quorate/internal/shared/dates"
 )
 
 // Kraftd is the value of line.context for entries logged by kraftd.
@@ -40,7 +42,7 @@ func inAttributes(s string) (l Entry, ok bool) {
 		return l, false
 	}
 	l, ok = fromObject(parseAttributes(s[at:]), maxQuoteDepth)
-	l.When = cmp.Or(l.When, lastDate(s[:at]))
+	l.When = cmp.Or(l.When, dates.Last(s[:at]))
 	return l, ok
 }
 

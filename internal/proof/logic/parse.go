@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"github.com/quorate/quorate/internal/shared/charset"
 )
 
 // Source is a file of a theory.
@@ -20,7 +22,7 @@ var tokenPattern = regexp.MustCompile(`//.*|\w+(?:-\w+)*|<->|->|<=|!=|:=|\S`)
 func scan(src Source) []token {
 	var tokens []token
 	var doc []string
-	for i, line := range strings.Split(strings.TrimPrefix(src.Text, "\ufeff"), "\n") {
+	for i, line := range strings.Split(charset.Decode(src.Text), "\n") {
 		if strings.TrimSpace(line) == "" {
 			doc = nil
 		}

@@ -3,9 +3,7 @@ package bundle
 import (
 	"archive/tar"
 	"archive/zip"
-	"bufio"
 	"cmp"
-	"compress/bzip2"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -15,24 +13,13 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/klauspost/compress/gzip"
-	"github.com/klauspost/compress/zstd"
+	"github.com/quorate/quorate/internal/shared/unpack"
 )
-
-// unsupported are formats that are recognized by their first bytes, but not read.
-var unsupported = []struct{ magic, problem string }{
-	{"\xfd7zXZ\x00", "xz compression is not supported: unpack it with unxz, or with tar xf if it is a tar archive"},
-	{"\x04\x22\x4d\x18", "lz4 compression is not supported: unpack it with unlz4"},
-	{"7z\xbc\xaf\x27\x1c", "7z archives are not supported: unpack it with 7z x"},
-	{"Rar!\x1a\x07", "rar archives are not supported: unpack it with unrar x"},
-	{"070701", "cpio archives are not supported: unpack it with cpio -id"},
-}
 
 // Reader reads a file, decompressed if it begins like gzip, bzip2 or zstd data.
 type Reader struct {
-	*bufio.Reader
+	*unpack.Reader
 	file *os.File
-	zstd *zstd.Decoder
 }
 
 // NewReader opens a file.
@@ -41,50 +28,15 @@ func NewReader(path string) (*Reader, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &Reader{Reader: bufio.NewReader(f), file: f}
-	var z io.Reader
-	switch {
-	case r.begins("\x1f\x8b"):
-		z, err = gzip.NewReader(r.Reader)
-	case r.begins("BZh"):
-		z = bzip2.NewReader(r.Reader)
-	case r.begins("\x28\xb5\x2f\xfd"):
-		r.zstd, err = zstd.NewReader(r.Reader, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(128<<20))
-		z = r.zstd
-	}
-	for _, u := range unsupported {
-		if r.begins(u.magic) {
-			err = errors.New(u.problem)
-		}
-	}
+	r, err := unpack.NewReader(f, false)
 	if err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
-	if z != nil {
-		r.Reader = bufio.NewReader(z)
-	}
-	return r, nil
-}
-
-func (r *Reader) begins(magic string) bool {
-	head, _ := r.Peek(len(magic)) // Read returns the same error later
-	return string(head) == magic
+	return &Reader{r, f}, nil
 }
 
 // Close closes the file.
-func (r *Reader) Close() error {
-	if r.zstd != nil {
-		r.zstd.Close()
-	}
-	return r.file.Close()
-}
-
-func (r *Reader) isZip() bool { return r.begins("PK\x03\x04") || r.begins("PK\x05\x06") }
-
-func (r *Reader) isTar() bool {
-	head, _ := r.Peek(262)
-	return len(head) == 262 && string(head[257:]) == "ustar"
-}
+func (r *Reader) Close() error { return errors.Join(r.Reader.Close(), r.file.Close()) }
 
 // IsArchive reports whether a file is named like an archive, or begins like one. A JAR file does not count.
 func IsArchive(path string) bool {
@@ -96,7 +48,7 @@ func IsArchive(path string) bool {
 		return false
 	}
 	defer r.Close()
-	return r.isTar() || r.isZip() && filepath.Ext(path) != ".jar"
+	return r.IsTar() || r.IsZip() && filepath.Ext(path) != ".jar"
 }
 
 // unpack unpacks f into a new directory. It returns "" if f is not an archive, and both a directory and an error if
@@ -107,8 +59,8 @@ func (b *Bundle) unpack(f File, depth int) (dir string, err error) {
 		return "", err
 	}
 	defer r.Close()
-	isZip := r.isZip()
-	if !isZip && !r.isTar() {
+	isZip := r.IsZip()
+	if !isZip && !r.IsTar() {
 		if archiveName.MatchString(f.Name) {
 			return "", errors.New("the file is named like an archive, but is neither zip nor tar: copy it again, or unpack it")
 		}

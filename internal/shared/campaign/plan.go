@@ -19,6 +19,7 @@ import (
 	"github.com/pelletier/go-toml/v2"
 
 	"github.com/quorate/quorate/checker/report"
+	"github.com/quorate/quorate/internal/shared/charset"
 )
 
 // Program runs quorate or tracegen, and returns its exit code. When the context ends, the program
@@ -113,17 +114,17 @@ func parse(file string) (*plan, error) {
 		return nil, err
 	}
 	defer f.Close()
-	text, err := io.ReadAll(io.LimitReader(f, maxPlanBytes+1))
+	text, err := io.ReadAll(io.LimitReader(charset.NewReader(f), maxPlanBytes+1))
 	switch {
 	case err != nil:
 		return nil, err
 	case len(text) > maxPlanBytes:
 		return nil, fmt.Errorf("%s: the plan exceeds the limit of %d bytes", file, maxPlanBytes)
 	case bytes.IndexByte(text, 0) >= 0:
-		return nil, fmt.Errorf("%s is UTF-16 or binary: save it as UTF-8", file)
+		return nil, fmt.Errorf("%s is binary, or UTF-16 without a byte order mark: save it as UTF-8", file)
 	}
 	p := &plan{}
-	err = toml.NewDecoder(bytes.NewReader(bytes.TrimPrefix(text, []byte("\uFEFF")))).DisallowUnknownFields().Decode(p)
+	err = toml.NewDecoder(bytes.NewReader(text)).DisallowUnknownFields().Decode(p)
 	if unknown, ok := errors.AsType[*toml.StrictMissingError](err); ok {
 		line, _ := unknown.Errors[0].Position()
 		return nil, fmt.Errorf("%s:%d: unknown key %s: campaign -help lists the keys", file, line, strings.Join(unknown.Errors[0].Key(), "."))

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"io"
 	"os"
+
+	"github.com/quorate/quorate/internal/shared/unpack"
 )
 
 // MaxLine is the longest line that a file may have, in bytes.
@@ -18,7 +20,7 @@ type FileError struct {
 	Name string
 	// Line is the number of the line, from 1.
 	Line int64
-	// Offset is the byte offset of the error in the file, after decompression.
+	// Offset is the byte offset of the error in the file, after decompression and decoding.
 	Offset int64
 	Err    error
 }
@@ -128,7 +130,7 @@ func (l *Lines) any() ([]byte, error) {
 	switch {
 	case len(b) > MaxLine:
 		return nil, l.Wrap(fmt.Errorf("the line is longer than %d bytes", MaxLine))
-	case err != nil && err != io.EOF && l.compressed && err != errTooDense && err != errWindow:
+	case err != nil && err != io.EOF && l.compressed && err != errTooDense && err != unpack.ErrWindow:
 		l.start = l.next
 		return nil, l.Wrap(fmt.Errorf("the compressed stream is damaged after line %d: %w", l.line-1, err))
 	case err != nil && err != io.EOF:

@@ -27,7 +27,7 @@ func TestForms(t *testing.T) {
 	for text, want := range map[string][]string{
 		"":                                       nil,
 		" ; nothing":                             nil,
-		"\ufeff{:a 1}\r\n\r\n{:a,2,}":            {"{:a 1}", "{:a 2}"},
+		"{:a 1}\r\n\r\n{:a,2,}":                  {"{:a 1}", "{:a 2}"},
 		"({:a 1}\n ; between\n {:a nil})\n":      {"{:a 1}", "{:a nil}"},
 		"[{:a [1 2]} #_{:a 3} [4]]":              {"{:a [1 2]}", "[4]"},
 		`#jepsen.history.Op{:f :read, :t true}`:  {"#jepsen.history.Op {:f :read :t true}"},

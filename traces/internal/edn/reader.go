@@ -124,12 +124,6 @@ func (r *Reader) skip() (byte, error) {
 			comment = c != '\n'
 		case c == ';':
 			comment = true
-		case c == 0xef && r.at == 1: // a byte order mark
-			if b, _ := r.in.Peek(2); string(b) != "\xbb\xbf" {
-				return c, nil
-			}
-			r.byte()
-			r.byte()
 		case !space(c):
 			return c, nil
 		}

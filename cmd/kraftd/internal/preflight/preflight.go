@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/image"
 	"github.com/quorate/quorate/impl/kraftd"
+	"github.com/quorate/quorate/internal/shared/charset"
 )
 
 // Report is the result of a check.
@@ -103,7 +104,7 @@ func (c *checker) encoding() {
 		return
 	}
 	text, _ := fs.ReadText(c.config.File) // the file was already read successfully
-	for i, line := range strings.Split(strings.TrimPrefix(string(text), "\ufeff"), "\n") {
+	for i, line := range strings.Split(string(charset.Decode(text)), "\n") {
 		if nonASCII.MatchString(line) {
 			c.block("%s:%d %s", c.config.File, i+1, reason)
 		}

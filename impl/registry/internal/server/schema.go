@@ -19,6 +19,7 @@ import (
 	"github.com/quorate/quorate/impl/registry/internal/schema/jsonschema"
 	"github.com/quorate/quorate/impl/registry/internal/schema/protobuf"
 	"github.com/quorate/quorate/impl/registry/internal/state"
+	"github.com/quorate/quorate/internal/shared/charset"
 )
 
 const (
@@ -53,7 +54,7 @@ func (s *Server) sent(r *http.Request) (v state.Schema, err error) {
 		}
 		return v, invalid("the request is not valid JSON: %v", err)
 	}
-	b.Schema = strings.TrimPrefix(b.Schema, "\ufeff") // a byte order mark, from a file saved on Windows
+	b.Schema = charset.Decode(b.Schema) // clients send the byte order mark of a file saved on Windows
 	v = state.Schema{Type: strings.ToUpper(b.SchemaType), Text: b.Schema, References: b.References, ID: max(b.ID, 0), Version: max(b.Version, 0)}
 	if v.Type == "" {
 		v.Type = avroType

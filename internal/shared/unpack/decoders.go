@@ -1,4 +1,4 @@
-package ndjson
+package unpack
 
 import (
 	"sync"
