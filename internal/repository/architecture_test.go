@@ -120,7 +120,7 @@ var table = []row{
 	{"cmd/kraftd", []string{"cmd/kraftd/internal/...", "internal/shared/version", "internal/shared/cmdline", "internal/shared/client", "kafka/...", "impl/...", "traces/event", "traces/event/setup", "internal/shared/charset"}, "the node ships without the specification, the checker and the validator"},
 	{"packaging", nil, "files"},
 	{"examples", []string{"impl/...", "traces/event"}, "an example imports only what a user of the node can"},
-	{"examples/brokers", []string{"impl/...", "internal/shared/launch"}, "a demo that runs kraftd and Kafka as processes"},
+	{"internal/demo", []string{"impl/...", "internal/shared/launch"}, "a demo that runs kraftd and Kafka as processes"},
 	{"docs/models", nil, "files"},
 	{"traces/recorded", nil, "files"},
 	{"bench", []string{"..."}, "benchmarks measure everything"},

@@ -53,6 +53,7 @@ deep-models:: build; $(WHOLE) bin/quorate bugs
 deep-models:: ; go test -count=1 -timeout 1h ./spec/audit -run TestNoReasonIsRefuted -refute-states $(call size,1000000,400) -refute-walks $(call size,80,1)
 deep-models:: build; bin/quorate prove -solver cvc5 $(call size,,-step OneVote)
 deep-models:: build; bin/quorate prove -refine -deep $(call size,,-model one-of-two)
+deep-models:: ; go test -count=1 -timeout 4h -run TestGallery ./checker/examples/gallery $(call size,-large)
 
 # This is a part of test-release.
 deep-coverage:

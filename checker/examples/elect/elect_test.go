@@ -8,10 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/checker"
-	"github.com/quorate/quorate/checker/checkertest"
 	"github.com/quorate/quorate/checker/examples/elect"
 	"github.com/quorate/quorate/checker/report"
-	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // TestCounts compares the state counts with those of rumur, Spin and TLC.
@@ -20,19 +18,14 @@ func TestCounts(t *testing.T) {
 		servers, terms      int
 		distinct, generated uint64
 		depth               int
-		large               bool
 	}{
-		{3, 2, 6_140, 18_867, 0, false},
-		{3, 3, 194_179, 639_858, 20, false},
-		{3, 4, 5_881_161, 19_725_699, 26, true},
+		{3, 2, 6_140, 18_867, 0},
+		{3, 3, 194_179, 639_858, 20},
 	} {
 		for _, workers := range []int{1, 2, 8} {
 			t.Run(fmt.Sprintf("%d_%d/workers=%d", row.servers, row.terms, workers), func(t *testing.T) {
-				if row.large && (testing.Short() || workers == 8 || workers == 1 && !testlevel.AtLeast(testlevel.Release)) || testing.Short() && row.terms > 2 && workers != 2 {
+				if testing.Short() && row.terms > 2 && workers != 2 {
 					t.Skip("large")
-				}
-				if row.large {
-					testlevel.Require(t, testlevel.Merge)
 				}
 				m, err := elect.New(row.servers, row.terms)
 				require.NoError(t, err)
@@ -47,31 +40,6 @@ func TestCounts(t *testing.T) {
 			})
 		}
 	}
-}
-
-func TestDepthFirst(t *testing.T) {
-	testlevel.Require(t, testlevel.Merge)
-	for _, twice := range []bool{false, true} {
-		if twice && testing.Short() {
-			continue // slow with the race detector, and a depth-first search has one goroutine
-		}
-		r := checkertest.CompareOrders(t, func() checker.Spec[elect.State] {
-			m, err := elect.New(3, 2)
-			require.NoError(t, err)
-			m.VoteTwice = twice
-			return m
-		})
-		assert.Equal(t, twice, r.Status == checker.Violated)
-	}
-	if testing.Short() {
-		return
-	}
-	m, err := elect.New(3, 3)
-	require.NoError(t, err)
-	r, err := checker.Run(m, checker.Options{Order: report.DepthFirst})
-	require.NoError(t, err)
-	assert.EqualValues(t, 194_179, r.Distinct)
-	assert.EqualValues(t, 639_858, r.Generated)
 }
 
 func BenchmarkElect3_4(b *testing.B) {

@@ -18,7 +18,6 @@ import (
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/model"
 	"github.com/quorate/quorate/checker/model/modeltest"
-	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 var runs = flag.Uint64("runs", 2, "runs of TestTraces")
@@ -29,7 +28,9 @@ func validate(t *testing.T, nodes int, log []byte) (string, error) {
 }
 
 func TestModel(t *testing.T) {
-	testlevel.Require(t, testlevel.Merge)
+	if testing.Short() {
+		t.Skip("large")
+	}
 	modeltest.Check(t, Model(model.Configure(map[string]int{"nodes": 2, "terms": 1, "messages": 2}, "")))
 }
 

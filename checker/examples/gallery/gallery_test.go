@@ -1,6 +1,7 @@
 package gallery
 
 import (
+	"flag"
 	"fmt"
 	"maps"
 	"slices"
@@ -11,7 +12,6 @@ import (
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/model"
 	"github.com/quorate/quorate/checker/model/modeltest"
-	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // protocol is a model, with its bug and its expected state counts for some values of one constant.
@@ -133,11 +133,13 @@ func BenchmarkGallery(b *testing.B) {
 	}
 }
 
+var large = flag.Bool("large", false, "also check the models with more than 25,000 states")
+
 func TestGallery(t *testing.T) {
 	for _, p := range protocols {
 		sizes := slices.Sorted(maps.Keys(p.states))
 		for _, n := range sizes {
-			if p.states[n] > 25_000 && !testlevel.AtLeast(testlevel.Release) {
+			if p.states[n] > 25_000 && !*large {
 				continue
 			}
 			t.Run(fmt.Sprint(p.name, "/", n), func(t *testing.T) {

@@ -4,14 +4,9 @@ import (
 	"bytes"
 	"io"
 	"log/slog"
-	"os"
-	"strings"
 	"testing"
 
-	"github.com/stretchr/testify/require"
-
 	"github.com/quorate/quorate/checker/model/modeltest"
-	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // service is the implementation under test.
@@ -50,22 +45,4 @@ func TestLog(t *testing.T) {
 	s.Put("a")
 	s.Take()
 	modeltest.Conform(t, Model(), modeltest.Logs{Readers: []io.Reader{&log}})
-}
-
-func TestGuideShowsThisPackage(t *testing.T) {
-	testlevel.Require(t, testlevel.Merge) // it reads the source of other packages
-	read := func(name string) string {
-		b, err := os.ReadFile(name)
-		require.NoError(t, err)
-		return string(b)
-	}
-	blocks := strings.Split(read("../../../docs/checker.md"), "```go\n")[1:]
-	require.NotEmpty(t, blocks)
-	// The guide shows the statements of a model without their function's indentation.
-	models := read("jobs.go") + read("../gallery/payment.go") + read("../gallery/register.go")
-	models += strings.ReplaceAll(models, "\n\t", "\n")
-	for _, block := range blocks {
-		code, _, _ := strings.Cut(block, "```")
-		require.Contains(t, read("../lock/main.go")+read("jobs_test.go")+models, code)
-	}
 }

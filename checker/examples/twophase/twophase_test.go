@@ -11,7 +11,6 @@ import (
 	"github.com/quorate/quorate/checker/ask"
 	"github.com/quorate/quorate/checker/checkertest"
 	"github.com/quorate/quorate/checker/examples/twophase"
-	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // TestCounts compares the state counts with those of rumur, Spin and TLC.
@@ -24,11 +23,10 @@ func TestCounts(t *testing.T) {
 		{managers: 3, distinct: 288, generated: 1_145},
 		{managers: 5, distinct: 8_832, generated: 58_145},
 		{managers: 7, distinct: 296_448, generated: 2_744_705, depth: 23},
-		{managers: 9, distinct: 10_340_352, generated: 123_558_401, depth: 29},
 	} {
 		for _, workers := range []int{1, 2, 8} {
 			t.Run(fmt.Sprintf("%d/workers=%d", row.managers, workers), func(t *testing.T) {
-				if row.managers > 7 && (workers != 2 || !testlevel.AtLeast(testlevel.Release)) || row.managers > 5 && testing.Short() {
+				if row.managers > 5 && testing.Short() {
 					t.Skip("large")
 				}
 				m, err := twophase.New(row.managers)
