@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/quorate/quorate/internal/doctor/timeline"
+	"github.com/quorate/quorate/internal/shared/timeline"
 )
 
 func newKafkaLog() *cobra.Command {

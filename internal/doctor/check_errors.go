@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/internal/doctor/diagnosis"
-	"github.com/quorate/quorate/internal/doctor/timeline"
+	"github.com/quorate/quorate/internal/shared/diagnosis"
+	"github.com/quorate/quorate/internal/shared/timeline"
 )
 
 var _ = register(check{order: 250, run: (*checker).lastingErrors})

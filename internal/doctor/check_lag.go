@@ -3,7 +3,7 @@ package doctor
 import (
 	"fmt"
 
-	"github.com/quorate/quorate/internal/doctor/diagnosis"
+	"github.com/quorate/quorate/internal/shared/diagnosis"
 )
 
 var _ = register(check{

@@ -5,8 +5,8 @@ import (
 	"net"
 	"slices"
 
-	"github.com/quorate/quorate/internal/doctor/diagnosis"
-	"github.com/quorate/quorate/internal/doctor/timeline"
+	"github.com/quorate/quorate/internal/shared/diagnosis"
+	"github.com/quorate/quorate/internal/shared/timeline"
 )
 
 var _ = register(check{order: 210, run: (*checker).brokenLinks})

@@ -8,7 +8,7 @@ import (
 	"strconv"
 
 	"github.com/quorate/quorate/impl/configdef"
-	"github.com/quorate/quorate/internal/doctor/diagnosis"
+	"github.com/quorate/quorate/internal/shared/diagnosis"
 )
 
 var _ = register(check{

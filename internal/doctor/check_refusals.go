@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorate/quorate/internal/doctor/diagnosis"
-	"github.com/quorate/quorate/internal/doctor/timeline"
+	"github.com/quorate/quorate/internal/shared/diagnosis"
+	"github.com/quorate/quorate/internal/shared/timeline"
 )
 
 var _ = register(check{order: 230, run: (*checker).refusals})

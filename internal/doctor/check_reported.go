@@ -3,7 +3,7 @@ package doctor
 import (
 	"slices"
 
-	"github.com/quorate/quorate/internal/doctor/diagnosis"
+	"github.com/quorate/quorate/internal/shared/diagnosis"
 )
 
 // A node's own diagnosis is added first, so that it gives the summary of its cause. Its property fails after all others

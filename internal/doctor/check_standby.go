@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorate/quorate/internal/doctor/diagnosis"
+	"github.com/quorate/quorate/internal/shared/diagnosis"
 )
 
 // A kraftd that runs without a replica says why. That outranks whatever its peers infer from its closed connections.

@@ -43,9 +43,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorate/quorate/internal/doctor/diagnosis"
-	"github.com/quorate/quorate/internal/doctor/timeline"
 	"github.com/quorate/quorate/internal/shared/bundle"
+	"github.com/quorate/quorate/internal/shared/diagnosis"
+	"github.com/quorate/quorate/internal/shared/timeline"
 	"github.com/quorate/quorate/traces/metadatalog"
 )
 

@@ -7,7 +7,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/quorate/quorate/internal/doctor/logline"
+	"github.com/quorate/quorate/internal/shared/logline"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces"
 	"github.com/quorate/quorate/traces/event"

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/internal/doctor/logline"
+	"github.com/quorate/quorate/internal/shared/logline"
 )
 
 const (

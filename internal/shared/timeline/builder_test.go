@@ -7,8 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/quorate/quorate/internal/doctor/logline"
 	"github.com/quorate/quorate/internal/shared/cputime"
+	"github.com/quorate/quorate/internal/shared/logline"
 )
 
 // A repeated message is one fact, however often it is logged.

@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/quorate/quorate/internal/doctor/diagnosis"
-	"github.com/quorate/quorate/internal/doctor/logline"
+	"github.com/quorate/quorate/internal/shared/diagnosis"
+	"github.com/quorate/quorate/internal/shared/logline"
 )
 
 const (

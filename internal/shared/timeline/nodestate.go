@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/internal/doctor/diagnosis"
-	"github.com/quorate/quorate/internal/doctor/logline"
+	"github.com/quorate/quorate/internal/shared/diagnosis"
+	"github.com/quorate/quorate/internal/shared/logline"
 )
 
 // NodeState is the state of a node at the end of its log. Evidence without a file means that there is no such line.

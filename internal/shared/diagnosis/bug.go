@@ -20,7 +20,7 @@ type Bug struct {
 	// docs/findings.md.
 	Needs, Seen, Section string
 	// Throws is a part of the exception with which the bug ends a process, or "". That suffices to recognize it, unless
-	// internal/doctor/timeline and internal/kafkatest have further conditions.
+	// internal/shared/timeline and internal/kafkatest have further conditions.
 	Throws string
 	// Avoid is the workaround of a bug that operators are warned of, and Exposes the quorums that can have it.
 	Avoid   string

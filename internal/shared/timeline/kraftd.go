@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/internal/doctor/diagnosis"
-	"github.com/quorate/quorate/internal/doctor/logline"
+	"github.com/quorate/quorate/internal/shared/diagnosis"
+	"github.com/quorate/quorate/internal/shared/logline"
 )
 
 // unblockingRequests are those after which an earlier refusal of an upgrade may no longer apply.

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/internal/doctor/diagnosis"
-	"github.com/quorate/quorate/internal/doctor/logline"
+	"github.com/quorate/quorate/internal/shared/diagnosis"
+	"github.com/quorate/quorate/internal/shared/logline"
 )
 
 // Kafka logs many lasting failures as WARN or INFO, and no list of messages covers them. Such lines are grouped by

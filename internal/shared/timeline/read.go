@@ -6,8 +6,8 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/quorate/quorate/internal/doctor/logline"
 	"github.com/quorate/quorate/internal/shared/bundle"
+	"github.com/quorate/quorate/internal/shared/logline"
 )
 
 // ReadTimeline builds a timeline from any part of the logs of controllers, brokers or kraftd, at any log level. If

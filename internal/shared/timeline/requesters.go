@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/internal/doctor/logline"
+	"github.com/quorate/quorate/internal/shared/logline"
 )
 
 // A broker requests an internal topic with the replication factor that it started with, so its restart may end its

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorate/quorate/internal/doctor/diagnosis"
-	"github.com/quorate/quorate/internal/doctor/logline"
+	"github.com/quorate/quorate/internal/shared/diagnosis"
+	"github.com/quorate/quorate/internal/shared/logline"
 )
 
 // Timeline combines the facts of all nodes.

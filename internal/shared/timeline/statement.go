@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorate/quorate/internal/doctor/diagnosis"
-	"github.com/quorate/quorate/internal/doctor/logline"
+	"github.com/quorate/quorate/internal/shared/diagnosis"
+	"github.com/quorate/quorate/internal/shared/logline"
 )
 
 // Weight is how surely a complaint is the cause of those around it.

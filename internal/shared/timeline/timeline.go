@@ -3,7 +3,7 @@ package timeline
 import (
 	"time"
 
-	"github.com/quorate/quorate/internal/doctor/diagnosis"
+	"github.com/quorate/quorate/internal/shared/diagnosis"
 )
 
 // Timeline is the history of a quorum according to the lines that its nodes log by default.

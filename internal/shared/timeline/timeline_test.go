@@ -10,7 +10,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 	"github.com/stretchr/testify/require"
 
-	"github.com/quorate/quorate/internal/doctor/timeline"
+	"github.com/quorate/quorate/internal/shared/timeline"
 )
 
 // TestTimeline compares the timelines of INFO logs from several releases with golden files. The flag -rewrite
