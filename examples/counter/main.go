@@ -94,12 +94,14 @@ func run(dir string) (values []int64, err error) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
-	for n := range int64(10) {
-		led, err := add(ctx, nodes, n+1)
+	var sum int64
+	for n := int64(1); n <= 10; n++ {
+		sum += n
+		led, err := add(ctx, nodes, counters, n, sum)
 		if err != nil {
 			return nil, err
 		}
-		if n == 4 {
+		if n == 5 {
 			nodes[led].Kill()
 			if err := begin(led, nil); err != nil {
 				return nil, err
@@ -107,7 +109,7 @@ func run(dir string) (values []int64, err error) {
 		}
 	}
 	for _, c := range counters {
-		for c.value.Load() != 55 && ctx.Err() == nil {
+		for c.value.Load() != sum && ctx.Err() == nil {
 			time.Sleep(time.Millisecond) // a follower learns of the last commits slightly later
 		}
 		values = append(values, c.value.Load())
@@ -115,16 +117,18 @@ func run(dir string) (values []int64, err error) {
 	return values, nil
 }
 
-// add adds a number exactly once, through the current leader.
-func add(ctx context.Context, nodes []*node.Node, n int64) (leader int, err error) {
-	record := binary.AppendVarint(nil, n)
+// add adds n exactly once, through the current leader, so that the sum becomes want. Nothing else may change the counters meanwhile.
+//
+// If the leader changes, Propose may fail with [node.ErrUnknown], and a retry might add the number twice. So each attempt first
+// reads the counter: once Read has succeeded, it has every earlier record that will ever be committed.
+func add(ctx context.Context, nodes []*node.Node, counters []*counter, n, want int64) (leader int, err error) {
 	for i := 0; ctx.Err() == nil; i = (i + 1) % len(nodes) {
-		_, _, err := nodes[i].Propose(ctx, [][]byte{record})
-		switch {
-		case err == nil:
+		_, err := nodes[i].Read(ctx)
+		if err == nil && counters[i].value.Load() != want {
+			_, _, err = nodes[i].Propose(ctx, [][]byte{binary.AppendVarint(nil, n)})
+		}
+		if err == nil {
 			return i, nil
-		case errors.Is(err, node.ErrUnknown):
-			return 0, err // a retry might add the number twice
 		}
 		time.Sleep(5 * time.Millisecond)
 	}
