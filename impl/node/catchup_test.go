@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -19,7 +20,7 @@ import (
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/node/loopback"
 	"github.com/quorate/quorate/impl/snapshot"
-	"github.com/quorate/quorate/internal/shared/proxy"
+	"github.com/quorate/quorate/internal/simulation/virtual"
 )
 
 // slowLink forwards connections to an address, and limits the combined rate of all responses.
@@ -34,9 +35,29 @@ type slowLink struct {
 }
 
 func newSlowLink(t testing.TB, to string, rate int64) *slowLink {
-	l := new(slowLink)
+	l := &slowLink{addr: loopback.Addr(t)}
 	l.rate.Store(rate)
-	l.addr = proxy.StartTest(t, to, proxy.Pipes(nil, l.forward)).Addr
+	host := virtual.Host(t)
+	listener, err := host.Listen(l.addr)
+	require.NoError(t, err)
+	t.Cleanup(func() { listener.Close() })
+	serve := func(client net.Conn) {
+		defer client.Close()
+		server, err := host.Dial(t.Context(), "tcp", to)
+		if err != nil {
+			return
+		}
+		go func() {
+			defer server.Close()
+			io.Copy(server, client)
+		}()
+		l.forward(client, server)
+	}
+	go func() {
+		for client, err := listener.Accept(); err == nil; client, err = listener.Accept() {
+			go serve(client)
+		}
+	}()
 	return l
 }
 
@@ -93,6 +114,7 @@ type catchUpRun struct {
 func newCatchUpRun(t testing.TB, cfg Config, rate int64) *catchUpRun {
 	addr := loopback.Addr(t)
 	cfg.ID, cfg.Dir, cfg.ClusterID, cfg.Listen, cfg.Voters = 1, t.TempDir(), "test", addr, []Voter{{ID: 1, Addr: addr}}
+	cfg.Host = virtual.Host(t)
 	r := &catchUpRun{t: t, cfg: cfg, link: newSlowLink(t, addr, rate)}
 	r.leader = r.start(cfg)
 	require.Eventually(t, func() bool { return r.leader.State().HighWatermark > 0 }, time.Minute, time.Millisecond)
@@ -147,31 +169,35 @@ var smallCatchUp = Config{
 
 func TestCatchUpOnASlowLink(t *testing.T) {
 	t.Parallel()
-	r := newCatchUpRun(t, smallCatchUp, 1_000_000)
-	r.join()
-	most := 0
-	r.writeUntil(300_000, time.Minute, func() bool {
-		ids, err := snapshot.List(r.leader.fsys, r.leader.logDir())
-		require.NoError(t, err)
-		most = max(most, len(ids))
-		return r.caughtUp()
+	virtual.Test(t, func(t *testing.T) {
+		r := newCatchUpRun(t, smallCatchUp, 1_000_000)
+		r.join()
+		most := 0
+		r.writeUntil(300_000, time.Minute, func() bool {
+			ids, err := snapshot.List(r.leader.fsys, r.leader.logDir())
+			require.NoError(t, err)
+			most = max(most, len(ids))
+			return r.caughtUp()
+		})
+		require.EqualValues(t, 1, r.observer.Network().Applied.Loaded, "one snapshot is enough")
+		require.Empty(t, r.observer.Trouble())
+		require.Less(t, most, 6, "snapshots do not pile up meanwhile")
+		end := r.leader.State().LogEnd
+		r.writeUntil(300_000, time.Minute, func() bool { return r.leader.State().LogStart >= end })
 	})
-	require.EqualValues(t, 1, r.observer.Network().Applied.Loaded, "one snapshot is enough")
-	require.Empty(t, r.observer.Trouble())
-	require.Less(t, most, 6, "snapshots do not pile up meanwhile")
-	end := r.leader.State().LogEnd
-	r.writeUntil(300_000, time.Minute, func() bool { return r.leader.State().LogStart >= end })
 }
 
 // With TLS, responses are read under a connection deadline, which must also be extended.
 func TestCatchUpOnASlowLinkWithTLS(t *testing.T) {
 	t.Parallel()
-	cfg := smallCatchUp
-	cfg.TLS = newAuthority(t, "ca").tls("node", "127.0.0.1", ClientAuthNone)
-	r := newCatchUpRun(t, cfg, 600_000)
-	r.join()
-	r.writeUntil(100_000, time.Minute, r.caughtUp)
-	require.Less(t, r.link.sent.Load(), 1_500_000+r.written.Load(), "the chunk is sent once")
+	virtual.Test(t, func(t *testing.T) {
+		cfg := smallCatchUp
+		cfg.TLS = newAuthority(t, "ca").tls("node", "127.0.0.1", ClientAuthNone)
+		r := newCatchUpRun(t, cfg, 600_000)
+		r.join()
+		r.writeUntil(100_000, time.Minute, r.caughtUp)
+		require.Less(t, r.link.sent.Load(), 1_500_000+r.written.Load(), "the chunk is sent once")
+	})
 }
 
 func TestStallsAreReported(t *testing.T) {
@@ -198,24 +224,25 @@ func TestStallsAreReported(t *testing.T) {
 	} {
 		t.Run(reason.String(), func(t *testing.T) {
 			t.Parallel()
-			logged := new(logs)
-			c.cfg.Logger = slog.New(slog.NewTextHandler(logged, nil))
-			c.cfg.CatchUpBytes = c.budget
-			r := newCatchUpRun(t, c.cfg, 1_000_000)
-			c.fault(r)
-			r.join()
-			// Trouble names only the latest stall, and a leader that deletes its log may delete the next snapshot too.
-			r.writeUntil(c.writes, time.Minute, func() bool {
-				return r.observer.Network().Stalls.Total[reason] > 0 && strings.Contains(r.observer.Trouble(), c.want)
-			})
-			require.Contains(t, logged.String(), "reason="+reason.String())
+			virtual.Test(t, func(t *testing.T) {
+				logged := new(logs)
+				c.cfg.Logger = slog.New(slog.NewTextHandler(logged, nil))
+				c.cfg.CatchUpBytes = c.budget
+				r := newCatchUpRun(t, c.cfg, 1_000_000)
+				c.fault(r)
+				r.join()
+				// Trouble names only the latest stall, and a leader that deletes its log may delete the next snapshot too.
+				r.writeUntil(c.writes, time.Minute, func() bool {
+					return r.observer.Network().Stalls.Total[reason] > 0 && strings.Contains(r.observer.Trouble(), c.want)
+				})
+				require.Contains(t, logged.String(), "reason="+reason.String())
 
-			// One more snapshot replaces a corrupt one. Then the writes nearly stop, since a busy machine
-			// may be unable to outrun them, however fast the link is.
-			r.link.mtu.Store(0)
-			r.link.rate.Store(100_000_000)
-			require.NoError(t, r.write(c.cfg.Snapshots.MaxBytes))
-			r.writeUntil(20, time.Minute, func() bool { return r.caughtUp() && r.observer.Trouble() == "" })
+				// One more snapshot replaces a corrupt one.
+				r.link.mtu.Store(0)
+				r.link.rate.Store(100_000_000)
+				require.NoError(t, r.write(c.cfg.Snapshots.MaxBytes))
+				r.writeUntil(20, time.Minute, func() bool { return r.caughtUp() && r.observer.Trouble() == "" })
+			})
 		})
 	}
 }
@@ -294,20 +321,23 @@ func BenchmarkCatchUp(b *testing.B) {
 // A batch cannot be split, so the leader must stay in office until the batch reaches a majority.
 func TestBatchThatOutlastsAllTimeoutsCommits(t *testing.T) {
 	t.Parallel()
-	addrs := []string{loopback.Addr(t), loopback.Addr(t)}
-	var voters []Voter
-	for i, addr := range addrs {
-		voters = append(voters, Voter{ID: core.ReplicaID(i + 1), Addr: newSlowLink(t, addr, 1_000_000).addr})
-	}
-	c := &cluster{t: t}
-	for i, v := range voters {
-		n, err := Start(Config{ID: v.ID, Dir: t.TempDir(), Listen: addrs[i], Voters: voters, Core: core.Config{ElectionTimeout: 200, FetchTimeout: 600, RequestTimeout: 600}})
+	virtual.Test(t, func(t *testing.T) {
+		addrs := []string{loopback.Addr(t), loopback.Addr(t)}
+		var voters []Voter
+		for i, addr := range addrs {
+			voters = append(voters, Voter{ID: core.ReplicaID(i + 1), Addr: newSlowLink(t, addr, 1_000_000).addr})
+		}
+		c := &cluster{t: t}
+		for i, v := range voters {
+			n, err := Start(Config{
+				ID: v.ID, Dir: t.TempDir(), Listen: addrs[i], Voters: voters, Host: virtual.Host(t),
+				Core: core.Config{ElectionTimeout: 200, FetchTimeout: 600, RequestTimeout: 600},
+			})
+			require.NoError(t, err)
+			t.Cleanup(n.Kill)
+			c.nodes = append(c.nodes, n)
+		}
+		_, err := propose(t.Context(), c.nodes[c.settle()], make([]byte, 1_500_000))
 		require.NoError(t, err)
-		t.Cleanup(n.Kill)
-		c.nodes = append(c.nodes, n)
-	}
-	require.Eventually(t, func() bool {
-		_, err := propose(t.Context(), c.nodes[c.leader()], make([]byte, 1_500_000))
-		return err == nil
-	}, time.Minute, time.Millisecond)
+	})
 }

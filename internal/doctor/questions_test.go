@@ -1,7 +1,6 @@
 package doctor
 
 import (
-	"net"
 	"strings"
 	"testing"
 	"time"
@@ -9,6 +8,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/quorate/quorate/impl/node/loopback"
+	"github.com/quorate/quorate/internal/shared/client"
+	"github.com/quorate/quorate/internal/simulation/virtual"
 	"github.com/quorate/quorate/kafka/records"
 )
 
@@ -100,21 +102,22 @@ func TestInvalidConfigurations(t *testing.T) {
 
 // A node without descriptors, or whose disk is full, accepts connections and does not respond.
 func TestStuckNodeIsNotStopped(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0") // the kernel accepts
-	require.NoError(t, err)
-	defer l.Close()
-	log := strings.ReplaceAll(kraftdLog(t, false, "a"), "a:1", l.Addr().String())
-	probe := &Probe{Addresses: []string{l.Addr().String()}, Timeout: 200 * time.Millisecond}
-	_, text := outcome(t, examineLive(t, map[string]string{"1.log": log}, probe))
-	if !strings.Contains(text, "connection was accepted") {
-		t.Skip("the machine is too busy to connect in time")
-	}
-	assert.Contains(t, text, "accepts connections, but does not respond")
+	virtual.Test(t, func(t *testing.T) {
+		addr := loopback.Addr(t)
+		l, err := virtual.Host(t).Listen(addr) // the kernel accepts
+		require.NoError(t, err)
+		defer l.Close()
+		log := strings.ReplaceAll(kraftdLog(t, false, "a"), "a:1", addr)
+		probe := &Probe{Addresses: []string{addr}, Dialer: client.Dialer{Host: virtual.Host(t)}, Timeout: 200 * time.Millisecond}
+		_, text := outcome(t, examineLive(t, map[string]string{"1.log": log}, probe))
+		assert.Contains(t, text, "connection was accepted")
+		assert.Contains(t, text, "accepts connections, but does not respond")
 
-	log += `time=2026-01-02T03:01:30Z level=WARN msg="the node is impaired" node=1 cause=out-of-descriptors why="it waits"`
-	r := examineLive(t, map[string]string{"1.log": log}, probe)
-	expect(t, r, "out-of-descriptors [1]", "nodes-up")
-	assert.Len(t, r.Findings, 1)
+		log += `time=2026-01-02T03:01:30Z level=WARN msg="the node is impaired" node=1 cause=out-of-descriptors why="it waits"`
+		r := examineLive(t, map[string]string{"1.log": log}, probe)
+		expect(t, r, "out-of-descriptors [1]", "nodes-up")
+		assert.Len(t, r.Findings, 1)
+	})
 }
 
 // A broker that restarts is refused until its last session has expired.

@@ -31,11 +31,11 @@ var _ = add(10, "case 3, static, three nodes: one transaction, published when it
 	require.Empty(t, levels)
 	q.start(1, 2)
 	for i, p := range q.places {
-		eventually(t, "the bootstrap is in the log", func() bool { return len(p.data()) > 0 })
-		b := p.batches()
-		require.Equal(t, inTransaction(append(bootstrapOf("A"), credentials(1)...)...), b[len(b)-1])
-		require.Equal(t, "LeaderChange", b[0][0])
 		eventually(t, "it is told of", func() bool { epoch, levels, _ = features(t, q.addrs[i]); return epoch >= 0 })
+		b, transaction := p.batches(), inTransaction(append(bootstrapOf("A"), credentials(1)...)...)
+		require.Equal(t, transaction, p.data())
+		require.Contains(t, b, transaction, "one batch, before or after that of another election")
+		require.Equal(t, "LeaderChange", b[0][0])
 		require.Equal(t, map[string]int16{"metadata.version": 10034}, levels)
 		require.FileExists(t, p.path(zeroName))
 	}
@@ -102,6 +102,7 @@ var _ = add(19, "a leader lost after the first of three chunks: aborted and rewr
 	for _, p := range q.places {
 		p.history(3, leaderChange, first)
 	}
+	q.electOnly(1) // another change of the leader would abort the transaction again
 	watcher := newNodeDirs(t, append(slices.Clone(broker), "controller.quorum.voters="+q.voters)...)
 	watcher.launch() // the observer learns and publishes the id only from a completed transaction
 	q.start(1, 2)

@@ -179,6 +179,25 @@ func (p *nodeDirs) history(voters int, batches ...[][]byte) {
 
 var leaderChange [][]byte
 
+// electOnly makes one voter the only candidate after a history, and keeps it the leader however busy the machine is.
+func (q *quorum) electOnly(candidate int) {
+	q.t.Helper()
+	var ids []int32
+	for i := range q.places {
+		ids = append(ids, int32(i+1))
+	}
+	for i, p := range q.places {
+		lines := append(q.configuration(i), "controller.quorum.fetch.timeout.ms=600000")
+		if i != candidate {
+			lines = append(lines, "controller.quorum.election.timeout.ms=600000")
+		}
+		p.configure(lines...)
+		// A follower of the former leader would wait for its fetch timeout.
+		store := quorumstate.New(kfs.OS{}, filepath.Join(p.dir(0), metadata.LogDir, quorumstate.FileName), quorumstate.Config{Voters: ids})
+		require.NoError(q.t, store.Save(quorumstate.Election{Epoch: 1, Leader: quorumstate.None, Voted: quorumstate.None}))
+	}
+}
+
 // batches returns the log's batches, each as the texts of its records. It omits an incomplete final batch, and
 // controller registrations, whose timing is unpredictable. Long runs of one record type are replaced by a count.
 func (p *nodeDirs) batches() (list [][]string) {
