@@ -11,7 +11,7 @@ require (
 	github.com/jackc/puddle v1.1.2
 	github.com/panjf2000/ants/v2 v2.4.7
 	github.com/quorate/quorate v0.0.0
-	golang.org/x/sync v0.12.0
+	golang.org/x/sync v0.24.0
 )
 
 require (

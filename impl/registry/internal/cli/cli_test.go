@@ -179,7 +179,7 @@ func TestUsage(t *testing.T) {
 		"a subcommand is required":                                   {"checkpoint"},
 		"takes no argument":                                          {"run", "what"},
 		"unknown flag":                                               {"trim", "--what"},
-		"unknown shorthand flag":                                     {"trim", "-what"},
+		"unknown flag: --what":                                       {"trim", "-what"},
 		"invalid argument \"x\" for":                                 {"run", "--every", "x"},
 	} {
 		require.Contains(t, do(t, exitUsage, args...), want)
