@@ -129,27 +129,31 @@ func areMostlyAbandoned(commands []message) bool {
 	return 2*abandoned > all
 }
 
-const reasonOldLeader = "the leader runs a release before 0.11, which does not report its progress: upgrade it"
-
 // callWithCost is call for commands. It also asks for the cost of a command, and how far the leader has applied its log.
 // The context must end when the leader changes.
 func (n *Node) callWithCost(leadership context.Context, requests []message) []message {
-	responses := n.call(leadership, append(requests, message{kind: kindCost}))
-	responses, last := responses[:len(requests)], responses[len(requests)]
-	report, isComplete := parseLeaderReport(last)
-	if !isComplete && slices.ContainsFunc(responses, func(r message) bool { return r.kind == kindOK }) {
-		// Without the leader's offset, a local read could miss these commands.
-		return slices.Repeat([]message{failure(kindUnknown, reasonOldLeader)}, len(requests))
-	}
+	responses, report, isComplete := splitReport(n.call(leadership, append(requests, message{kind: kindCost})))
 	// A report of a former leader must not outlive the reset in observeLeader.
 	if isComplete && leadership.Err() == nil {
 		n.leaderCost.Store(max(0, report.cost))
 	}
 	n.noteCommit(report.applied)
-	for i := range responses {
+	return responses
+}
+
+const reasonOldLeader = "the leader runs a release before 0.11, which does not report its progress: upgrade it"
+
+// splitReport takes the leader's report from the end of a call's responses, and gives the others its offset.
+func splitReport(all []message) (responses []message, report leaderReport, isComplete bool) {
+	responses = all[:len(all)-1]
+	report, isComplete = parseLeaderReport(all[len(responses)])
+	for i, r := range responses {
+		if r.kind == kindOK && !isComplete { // without that offset, a local read could miss the command
+			responses[i] = failure(kindUnknown, reasonOldLeader)
+		}
 		responses[i].applied = report.applied
 	}
-	return responses
+	return responses, report, isComplete
 }
 
 // call sends requests to the leader, and returns a response for each.

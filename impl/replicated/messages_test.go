@@ -24,3 +24,16 @@ func TestOvertakenVoterChangeIsRetried(t *testing.T) {
 		require.Equal(t, kindRetry, response(nil, &node.OpError{Code: code}).kind)
 	}
 }
+
+// A command succeeds only with the leader's offset, for which the follower's local reads then wait.
+func TestIncompleteReportFailsTheCommands(t *testing.T) {
+	executed := message{kind: kindOK, body: []byte("result")}
+	responses, _, _ := splitReport([]message{executed, leaderReport{cost: 1, applied: 7, maxCommands: maxLongCall}.message()})
+	require.Equal(t, []message{{kind: kindOK, body: executed.body, applied: 7}}, responses)
+
+	onlyCost := message{kind: kindOK, body: []byte{2}}
+	for _, report := range []message{onlyCost, failure(kindUnknown, "unknown request")} {
+		responses, _, _ = splitReport([]message{executed, report})
+		require.Equal(t, []message{failure(kindUnknown, reasonOldLeader)}, responses)
+	}
+}

@@ -46,6 +46,13 @@ const emptyPrefix = "empty "
 // errOldNode is the answer of an empty node that cannot name the founders. Counting it could create two clusters.
 var errOldNode = errors.New("it runs a release before 0.11, which cannot agree on the first voters: upgrade it")
 
+func parseEmptyInfo(text []byte) (info emptyInfo, err error) {
+	if err = json.Unmarshal(text, &info); err == nil && info.Process == 0 {
+		err = errOldNode
+	}
+	return info, err
+}
+
 // emptyNode is one wait of a node whose directory is empty.
 type emptyNode struct {
 	Creation
@@ -140,10 +147,7 @@ func (e *emptyNode) ask(ctx context.Context, addr string) answer {
 	var info emptyInfo
 	text, empty := bytes.CutPrefix(response, []byte(emptyPrefix))
 	if empty {
-		err = json.Unmarshal(text, &info)
-	}
-	if err == nil && empty && info.Process == 0 {
-		err = errOldNode
+		info, err = parseEmptyInfo(text)
 	}
 	if err != nil {
 		return answer{addr: addr, err: err}
