@@ -23,11 +23,11 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/quorate/quorate/impl/node/tlstest"
 	"github.com/quorate/quorate/impl/sasl"
 	"github.com/quorate/quorate/impl/ssl"
 	"github.com/quorate/quorate/internal/shared/client"
 	"github.com/quorate/quorate/internal/shared/testlevel"
+	"github.com/quorate/quorate/internal/shared/tlstest"
 )
 
 const (

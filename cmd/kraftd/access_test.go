@@ -13,9 +13,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/quorate/quorate/impl/node/loopback"
-	"github.com/quorate/quorate/impl/node/tlstest"
 	"github.com/quorate/quorate/impl/ssl"
 	"github.com/quorate/quorate/internal/shared/client"
+	"github.com/quorate/quorate/internal/shared/tlstest"
 )
 
 // alter sets a broker configuration, or deletes it if the value is empty. It returns the leader's error message.

@@ -22,11 +22,11 @@ import (
 
 	"github.com/quorate/quorate/impl/config"
 	"github.com/quorate/quorate/impl/node/loopback"
-	"github.com/quorate/quorate/impl/node/tlstest"
 	"github.com/quorate/quorate/impl/sasl"
 	"github.com/quorate/quorate/impl/wire"
 	"github.com/quorate/quorate/internal/shared/client"
 	"github.com/quorate/quorate/internal/shared/kraftdconfig"
+	"github.com/quorate/quorate/internal/shared/tlstest"
 )
 
 // stores writes PKCS12 files for CN=name at 127.0.0.1, and returns their settings.

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/node/loopback"
-	"github.com/quorate/quorate/impl/node/tlstest"
 	"github.com/quorate/quorate/internal/shared/kraftdconfig"
+	"github.com/quorate/quorate/internal/shared/tlstest"
 	"github.com/stretchr/testify/require"
 )
 

@@ -16,8 +16,8 @@ import (
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/node/loopback"
-	"github.com/quorate/quorate/impl/node/tlstest"
 	"github.com/quorate/quorate/impl/sasl"
+	"github.com/quorate/quorate/internal/shared/tlstest"
 )
 
 // A node that cannot reach a majority reports its own diagnosis.

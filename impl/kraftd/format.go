@@ -12,11 +12,11 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/internal/recording"
 	record "github.com/quorate/quorate/impl/internal/setup"
-	"github.com/quorate/quorate/impl/leaderless"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/internal/shared/cmdline"
+	"github.com/quorate/quorate/internal/shared/leaderless"
 )
 
 // FormatOptions returns the options for formatting a node. With standalone, the node becomes the only voter

@@ -13,10 +13,10 @@ import (
 	"github.com/quorate/quorate/impl/internal/porttest"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/node/loopback"
-	"github.com/quorate/quorate/impl/node/tlstest"
 	"github.com/quorate/quorate/impl/ssl"
 	"github.com/quorate/quorate/internal/shared/kraftdconfig"
 	"github.com/quorate/quorate/internal/shared/launch"
+	"github.com/quorate/quorate/internal/shared/tlstest"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kerr"
 )

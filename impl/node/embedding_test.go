@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/node/loopback"
-	"github.com/quorate/quorate/impl/node/tlstest"
 	"github.com/quorate/quorate/impl/snapshot"
+	"github.com/quorate/quorate/internal/shared/tlstest"
 	"github.com/stretchr/testify/require"
 )
 

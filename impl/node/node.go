@@ -9,7 +9,6 @@ import (
 	"github.com/quorate/quorate/impl/driver"
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/internal/recording"
-	"github.com/quorate/quorate/impl/leaderless"
 	"github.com/quorate/quorate/impl/node/internal/dial"
 	"github.com/quorate/quorate/impl/node/internal/disk"
 	"github.com/quorate/quorate/impl/node/internal/lifecycle"
@@ -17,6 +16,7 @@ import (
 	"github.com/quorate/quorate/impl/node/internal/peers"
 	"github.com/quorate/quorate/impl/node/internal/server"
 	"github.com/quorate/quorate/impl/wire"
+	"github.com/quorate/quorate/internal/shared/leaderless"
 )
 
 // Node is a running replica. Its methods are safe for concurrent use.

@@ -14,11 +14,11 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/core"
-	"github.com/quorate/quorate/impl/leaderless"
 	"github.com/quorate/quorate/impl/node/internal/dial"
 	"github.com/quorate/quorate/impl/node/internal/peers"
 	"github.com/quorate/quorate/impl/sasl"
 	"github.com/quorate/quorate/impl/wire"
+	"github.com/quorate/quorate/internal/shared/leaderless"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 

@@ -18,7 +18,7 @@ import (
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/node/internal/server"
-	"github.com/quorate/quorate/impl/node/tlstest"
+	"github.com/quorate/quorate/internal/shared/tlstest"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )

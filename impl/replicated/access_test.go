@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/node"
-	"github.com/quorate/quorate/impl/node/tlstest"
 	"github.com/quorate/quorate/impl/replicated"
+	"github.com/quorate/quorate/internal/shared/tlstest"
 	"github.com/quorate/quorate/internal/simulation/virtual"
 	"github.com/stretchr/testify/require"
 )

@@ -6,7 +6,7 @@ import (
 	"encoding/hex"
 	"testing"
 
-	"github.com/quorate/quorate/impl/node/tlstest"
+	"github.com/quorate/quorate/internal/shared/tlstest"
 )
 
 // FuzzPEM parses keystores and truststores. Each accepted block must also parse as a single line, as in a

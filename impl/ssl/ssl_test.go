@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/quorate/quorate/impl/node/tlstest"
+	"github.com/quorate/quorate/internal/shared/tlstest"
 	"github.com/stretchr/testify/require"
 )
 

@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"software.sslmate.com/src/go-pkcs12"
 
-	"github.com/quorate/quorate/impl/node/tlstest"
+	"github.com/quorate/quorate/internal/shared/tlstest"
 )
 
 // The interop tests run the same checks on keytool's files, with Java as the oracle.

@@ -25,12 +25,12 @@ import (
 	"github.com/quorate/quorate/impl/kraftd"
 	quorum "github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/node/loopback"
-	"github.com/quorate/quorate/impl/node/tlstest"
 	"github.com/quorate/quorate/impl/ssl"
 	"github.com/quorate/quorate/internal/shared/bundle"
 	"github.com/quorate/quorate/internal/shared/client"
 	"github.com/quorate/quorate/internal/shared/kraftdconfig"
 	"github.com/quorate/quorate/internal/shared/launch"
+	"github.com/quorate/quorate/internal/shared/tlstest"
 )
 
 // TestMain runs kraftd start instead of the tests if KRAFTD_TEST is set.

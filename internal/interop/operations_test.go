@@ -25,8 +25,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/quorate/quorate/impl/node/loopback"
-	"github.com/quorate/quorate/impl/node/tlstest"
 	"github.com/quorate/quorate/internal/shared/testlevel"
+	"github.com/quorate/quorate/internal/shared/tlstest"
 )
 
 var operationsOnly = flag.String("doctor.faults", "", "run only the faults of TestDoctorOnOperations whose names match this `pattern`")

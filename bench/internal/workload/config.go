@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/node/loopback"
-	"github.com/quorate/quorate/impl/node/tlstest"
 	"github.com/quorate/quorate/impl/replicated"
 	"github.com/quorate/quorate/internal/shared/proxy"
+	"github.com/quorate/quorate/internal/shared/tlstest"
 )
 
 // Config is the configuration of a node of any library.

@@ -20,7 +20,7 @@ import (
 	"github.com/quorate/quorate/impl/kraftd"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metaprops"
-	"github.com/quorate/quorate/impl/node/tlstest"
+	"github.com/quorate/quorate/internal/shared/tlstest"
 	"github.com/quorate/quorate/internal/simulation/simhost"
 )
 

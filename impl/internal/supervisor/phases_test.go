@@ -20,11 +20,11 @@ import (
 	"github.com/quorate/quorate/impl/kraftd"
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/node"
-	"github.com/quorate/quorate/impl/node/tlstest"
 	"github.com/quorate/quorate/impl/sasl"
 	"github.com/quorate/quorate/impl/ssl"
 	"github.com/quorate/quorate/impl/wire"
 	"github.com/quorate/quorate/internal/shared/client"
+	"github.com/quorate/quorate/internal/shared/tlstest"
 	"github.com/quorate/quorate/internal/simulation/simhost"
 )
 

@@ -25,7 +25,7 @@ func TestReferencesToTheManual(t *testing.T) {
 	const root = "../../../"
 	pages, sections := 0, 0
 	for _, dir := range []string{
-		"internal/doctor", "internal/doctor/*", "traces/metadatalog", "impl/recovery", "impl/leaderless", "impl/kraftd", "impl/node", "impl/node/internal/*",
+		"internal/doctor", "internal/doctor/*", "traces/metadatalog", "impl/recovery", "internal/shared/leaderless", "impl/kraftd", "impl/node", "impl/node/internal/*",
 	} {
 		names, _ := filepath.Glob(root + dir + "/*.go")
 		require.NotEmpty(t, names, dir)

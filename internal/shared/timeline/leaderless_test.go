@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/impl/core"
-	"github.com/quorate/quorate/impl/leaderless"
 	"github.com/quorate/quorate/internal/shared/diagnosis"
+	"github.com/quorate/quorate/internal/shared/leaderless"
 	"github.com/quorate/quorate/internal/shared/timeline"
 )
 

@@ -11,9 +11,9 @@ import (
 
 	"github.com/quorate/quorate/impl/internal/porttest"
 	"github.com/quorate/quorate/impl/node/loopback"
-	"github.com/quorate/quorate/impl/node/tlstest"
 	"github.com/quorate/quorate/impl/registry/internal/journal"
 	"github.com/quorate/quorate/impl/registry/internal/server"
+	"github.com/quorate/quorate/internal/shared/tlstest"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kerr"
 )

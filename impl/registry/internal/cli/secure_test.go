@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/node/loopback"
-	"github.com/quorate/quorate/impl/node/tlstest"
+	"github.com/quorate/quorate/internal/shared/tlstest"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kfake"
 )

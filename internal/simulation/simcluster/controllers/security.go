@@ -4,9 +4,9 @@ import (
 	"fmt"
 
 	"github.com/quorate/quorate/impl/config"
-	"github.com/quorate/quorate/impl/node/tlstest"
 	"github.com/quorate/quorate/internal/shared/client"
 	"github.com/quorate/quorate/internal/shared/host"
+	"github.com/quorate/quorate/internal/shared/tlstest"
 	"github.com/quorate/quorate/internal/simulation/simcluster"
 )
 
