@@ -2,6 +2,7 @@ package main
 
 import (
 	"os/exec"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -15,10 +16,10 @@ func TestImports(t *testing.T) {
 	out, err := exec.Command("go", "list", "-deps", ".").Output()
 	require.NoError(t, err)
 	const module = "github.com/quorate/quorate/"
+	allowed := regexp.MustCompile(`^(impl/|kafka/|traces/event|cmd/kraftd|internal/shared/(version|cmdline|client|host|observe|charset|leaderless|unpack)$)`)
 	for p := range strings.FieldsSeq(string(out)) {
 		if rest, ours := strings.CutPrefix(p, module); ours {
-			require.True(t, strings.HasPrefix(rest, "impl/") || strings.HasPrefix(rest, "kafka/") || strings.HasPrefix(rest, "traces/event") || strings.HasPrefix(rest, "cmd/kraftd") || rest == "internal/shared/version" || rest == "internal/shared/cmdline" || rest == "internal/shared/client" ||
-				rest == "internal/shared/host" || rest == "internal/shared/observe", p)
+			require.Regexp(t, allowed, rest)
 		}
 	}
 }
