@@ -46,8 +46,9 @@ job 'the archive' "$work/archive"
 if command -v dpkg >/dev/null; then
   for deb in "$root"/out/dist/*.deb; do
     [ "$(dpkg-deb -f "$deb" Version)" = "$version" ]
-    for api in "$root"/internal/repository/testdata/api/*.txt.gz; do # apt must take it for no older than any release
-      dpkg --compare-versions "$version" ge "$(basename "$api" .txt.gz).0"
+    released=$(grep '^| version |' "$root/docs/upgrade.md" | grep -oE '[0-9]+\.[0-9]+') # the table of releases
+    for release in $released; do # apt must take it for no older than any release
+      dpkg --compare-versions "$version" ge "$release.0"
     done
     dpkg -x "$deb" "$work/deb"
   done
