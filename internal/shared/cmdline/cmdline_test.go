@@ -32,6 +32,7 @@ func TestNormalize(t *testing.T) {
 		"run -h -help -what - -1":    "run -h --help --what - -1",
 		"run -json=true -- -id":      "run --json=true -- -id",
 		"__complete run -id -a -jso": "__complete run --id -a --jso",
+		"__complete run --i x --j":   "__complete run -i x --j",
 	} {
 		root, _ := program()
 		assert.Equal(t, strings.Fields(want), Normalize(root, strings.Fields(args)))

@@ -15,8 +15,11 @@ var flagSyntax = regexp.MustCompile(`^--?([A-Za-z][\w.-]*)(=|$)`)
 // Values are left alone, even if they start with a dash, as a cluster id may.
 func Normalize(root *cobra.Command, args []string) []string {
 	args = append([]string{}, args...) // must not be nil, or cobra reads os.Args
-	cmd := root
-	for i := 0; i < len(args) && args[i] != "--"; i++ {
+	cmd, end := root, len(args)
+	if end > 1 && strings.HasPrefix(args[0], cobra.ShellCompRequestCmd) && strings.HasPrefix(args[end-1], "--") {
+		end-- // the shell is completing this word, so its one letter may begin a longer name
+	}
+	for i := 0; i < end && args[i] != "--"; i++ {
 		m := flagSyntax.FindStringSubmatch(args[i])
 		if m == nil {
 			isNamed := func(sub *cobra.Command) bool { return sub.Name() == args[i] || sub.HasAlias(args[i]) }
