@@ -161,11 +161,28 @@ func (id identity) differs(of identity) string {
 		case reflect.DeepEqual(x, y):
 		case name == "Digest":
 			list = append(list, "actions, properties or limits differ")
+		case name == "Constants":
+			there, here := constantsOnlyIn(of.Constants, id.Constants), constantsOnlyIn(id.Constants, of.Constants)
+			list = append(list, fmt.Sprintf("the constants have %q there and %q here", there, here))
 		default:
 			list = append(list, fmt.Sprintf("%s is %v there and %v here", strings.ToLower(name), y, x))
 		}
 	}
 	return strings.Join(list, ", ")
+}
+
+// constantsOnlyIn returns what a has and b lacks. A value with commas is a list, whose items count separately.
+func constantsOnlyIn(a, b []contract.Constant) []string {
+	items := func(constants []contract.Constant) (all []string) {
+		for _, c := range constants {
+			for item := range strings.SplitSeq(c.Value, ", ") {
+				all = append(all, c.Name+": "+item)
+			}
+		}
+		return all
+	}
+	others := items(b)
+	return slices.DeleteFunc(items(a), func(item string) bool { return slices.Contains(others, item) })
 }
 
 // openCheckpoints locks the checkpoint directory, reads the manifest of the checkpoint to resume, and then chooses

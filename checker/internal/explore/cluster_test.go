@@ -136,6 +136,39 @@ func TestRanksResumeAfterDeath(t *testing.T) {
 	require.ErrorContains(t, errs[0], "rank-1 lacks checkpoint")
 }
 
+// corrected is a grid whose rules count as corrected.
+type corrected struct{ grid }
+
+func (c *corrected) Info() *contract.Info {
+	info := *c.grid.Info()
+	info.Correction = "other rules"
+	return &info
+}
+
+// Fewer ranks replace a checkpoint from before a correction. The parts that the other ranks have left must not make a later
+// run replace the new checkpoint too.
+func TestRanksReplaceOnlyAnUncorrectedCheckpoint(t *testing.T) {
+	skipSync(t)
+	g := grid{sample.Grid{Side: 40}}
+	before := func(opt Options) (*report.Result, error) { return Run(&g, opt) }
+	after := func(opt Options) (*report.Result, error) { return Run(&corrected{g}, opt) }
+	opt := Options{Workers: 1, Checkpoint: t.TempDir(), MaxDepth: 9}
+	_, errs := RunRanks(3, -1, before, opt)
+	require.NoError(t, errors.Join(errs...))
+
+	opt.MaxDepth = 5
+	results, errs := RunRanks(2, -1, after, opt)
+	require.NoError(t, errors.Join(errs...))
+	require.Equal(t, 5, results[0].Depth, "the stored search was deeper")
+
+	opt.MaxDepth = 3
+	_, errs = RunRanks(3, -1, after, opt)
+	require.ErrorContains(t, errs[0], "checkpoint of 2 ranks, and this search has 3")
+	results, errs = RunRanks(2, -1, after, opt)
+	require.NoError(t, errors.Join(errs...))
+	require.Equal(t, 5, results[0].Depth, "the new checkpoint is resumed")
+}
+
 // faulty panics in one state, in Next or in Check.
 type faulty struct {
 	Spec[sample.GridState]

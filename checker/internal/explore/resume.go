@@ -62,12 +62,16 @@ func storedSearches(opt *Options) []storedSearch {
 // from the start. The stored states followed other rules, and a mixture of both would check neither. The checkpoint stays
 // until the new search replaces it. All ranks must call it together.
 func restartIfCorrected(info *contract.Info, opt *Options) {
-	correction, newest := "", 0
+	var newest storedSearch // older parts may remain from a search with more ranks
 	for _, s := range storedSearches(opt) {
-		if s.Model.Spec == info.Name && s.Model.Variant == opt.Variant {
-			correction, newest = cmp.Or(correction, correctionSince(info, s.Model)), max(newest, s.Number)
+		if s.Number > newest.Number {
+			newest = s
 		}
 	}
+	if newest.Number == 0 || newest.Model.Spec != info.Name || newest.Model.Variant != opt.Variant {
+		return
+	}
+	correction := correctionSince(info, newest.Model)
 	if correction == "" {
 		return
 	}
@@ -76,7 +80,7 @@ func restartIfCorrected(info *contract.Info, opt *Options) {
 			info.Name, correction)
 	}
 	if opt.Resume == "" || opt.Resume == opt.Checkpoint {
-		opt.replaces = newest
+		opt.replaces = newest.Number
 	}
 	opt.Resume = ""
 }

@@ -248,7 +248,7 @@ type constants struct {
 
 func (c *constants) Info() *contract.Info {
 	info := *c.grid.Info()
-	info.Constants = []contract.Constant{{Name: "Side", Value: fmt.Sprint(c.value)}}
+	info.Constants = []contract.Constant{{Name: "Side", Value: fmt.Sprint(c.value, ", square")}, {Name: "Same", Value: "yes"}}
 	return &info
 }
 
@@ -257,7 +257,7 @@ func TestResumeRefusesOtherConstants(t *testing.T) {
 	_, err := Run(&constants{grid{sample.Grid{Side: 100}}, 1}, Options{Checkpoint: dir, MaxDepth: 20})
 	require.NoError(t, err)
 	_, err = Run(&constants{grid{sample.Grid{Side: 100}}, 2}, Options{Resume: dir})
-	require.ErrorContains(t, err, "constants is [{Side 1}] there and [{Side 2}] here")
+	require.ErrorContains(t, err, `the constants have ["Side: 1"] there and ["Side: 2"] here: resume it with`)
 	_, err = Run(&constants{grid{sample.Grid{Side: 100}}, 1}, Options{Resume: dir})
 	require.NoError(t, err)
 }

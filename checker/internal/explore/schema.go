@@ -129,7 +129,7 @@ func (s *search) adopt(m *manifest) (err error) {
 		return errors.New("the model has changed since then, in its state, steps or properties: run it from the start")
 	}
 	if why := s.identity().differs(m.Model); why != "" {
-		return errors.New(why)
+		return errors.New(why + ": resume it with its own model and options, or run this search from the start")
 	}
 	return s.adoptTypes(m.Schema)
 }
