@@ -12,6 +12,7 @@ import (
 	"github.com/tidwall/gjson"
 
 	"github.com/quorate/quorate/checker/internal/value"
+	"github.com/quorate/quorate/internal/shared/charset"
 )
 
 // maxLine bounds a line of a log, and maxNames the distinct messages and keys that are remembered.
@@ -197,6 +198,9 @@ func (s *stream) at(n int) *event {
 
 // parse parses one line. It returns nil if the line is not an event.
 func (s *stream) parse(line []byte) (_ *event, err error) {
+	if len(line) > 0 && line[0] != '{' { // where files were concatenated, a byte order mark precedes the line
+		line = bytes.TrimSpace(charset.Decode(line))
+	}
 	if len(line) == 0 {
 		return nil, nil
 	}
