@@ -2,6 +2,5 @@
 // no logic.
 //
 // info.go has the description that every specification provides, and system.go the interface for processes that
-// exchange messages ([System]). liveness.go and proof.go are for specifications with liveness properties or an
-// inductive proof.
+// exchange messages ([System]). liveness.go is for specifications with liveness properties.
 package contract

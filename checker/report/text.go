@@ -128,14 +128,6 @@ func WriteTrace(w io.Writer, trace []TraceStep) error {
 	return p.Err
 }
 
-// WriteLasso writes a behaviour whose last state equals state loop, so that the steps after that state repeat
-// forever. If loop is the last state, the behaviour stutters there.
-func WriteLasso(w io.Writer, trace []TraceStep, loop int) error {
-	p := &Printer{W: w}
-	p.Behaviour(trace, &loop)
-	return p.Err
-}
-
 // Printer writes a report and keeps the first write error, so that callers need to check only once.
 type Printer struct {
 	W   io.Writer

@@ -99,7 +99,7 @@ type Node struct {
 	// How far the machine must be before QueryStale answers.
 	local localReads
 
-	// Snapshots, and a machine on disk (machine.go, disk.go, rewind.go, oldleader.go).
+	// Snapshots, and a machine on disk (machine.go, disk.go, rewind.go).
 	deferredSnapshot  atomic.Pointer[func()] // resumes the queries that wait for a snapshot, or is nil
 	checkpoints       checkpoints
 	lacksResultsBelow atomic.Int64 // see resultsFromFile; 0 without it

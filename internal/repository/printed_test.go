@@ -91,7 +91,7 @@ func TestPrintedCommandsOfTheManual(t *testing.T) {
 	testFlags, err := exec.Command("grep", "-rhE", `flag\.[A-Z]\w+\(`, "--include=*_test.go", "--exclude-dir=out", ".").Output()
 	require.NoError(t, err)
 	parsed := 0
-	for _, page := range append(pages, "CONTRIBUTING.md", "bench/README.md", "traces/README.md", "interop/README.md") {
+	for _, page := range append(pages, "CONTRIBUTING.md", "bench/README.md", "traces/README.md", "internal/interop/README.md") {
 		text, err := os.ReadFile(page)
 		require.NoError(t, err)
 		for _, m := range otherCommand.FindAllStringSubmatch(string(text), -1) {

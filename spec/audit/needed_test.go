@@ -27,7 +27,7 @@ const (
 
 For each safety property that restates no guard, this table names a mutation that violates no other such property in the whole of
 its model. If there is none, it names the property that catches the same mutations, or gives a model-labelled reason.
-` + "`go test ./spec/audit -run TestEachPropertyIsNeeded -update-needed`" + ` writes it. Module users has [its own test](../users/properties_test.go).
+` + "`go test ./spec/audit -run TestEachPropertyIsNeeded -update-needed`" + ` writes it. Module users has [its own test](../designs/users/properties_test.go).
 
 | module | property | evidence |
 |---|---|---|
