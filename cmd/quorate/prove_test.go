@@ -25,7 +25,7 @@ func TestProve(t *testing.T) {
 		{"prove snapshots -step OneVote", exitUsage, "unknown step"},
 		{"prove -solver yices", exitUsage, "unknown solver"},
 		{"prove -timeout 0s", exitUsage, "want a positive duration"},
-		{"prove -refine", exitUsage, "separate checks"},
+		{"prove -smt -refine", exitUsage, "separate checks"},
 		{"prove -refine -model one-of-two", exitHolds, "Models checked: 1, of which 1 to the end"},
 		{"prove -refine -mutate KAFKA-12619", exitViolated, "AdvanceHighWatermark.PastEpochStart"},
 		{"prove -refine -model commit -drop-guard SendFetch.LogFlushed", exitViolated, "Fetch.LogFlushed"},
