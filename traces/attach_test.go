@@ -1,8 +1,10 @@
 package traces_test
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -49,6 +51,22 @@ func TestAttached(t *testing.T) {
 	require.NotEmpty(t, assumed, "messages under way at that time")
 	require.Positive(t, judged, "runs judged as a whole")
 	t.Logf("%d runs, %d events, %d recordings begun late, assumed %v, %d judged as a whole", seeds, events, attached, assumed, judged)
+}
+
+// A recorder lists only voters among those that have granted a vote, and so not a nominee that has left the voter set.
+func TestAttachedNomineeIsNoVoter(t *testing.T) {
+	inputs, run := record(t, sim.Config{Seed: 24, Members: true, Snapshots: true, Attach: 4_200_000})
+	run.KRaftVersion = 1
+	omitsItself := func(in traces.Input) bool {
+		events, err := in.ReadAll()
+		require.NoError(t, err)
+		e := events[0]
+		return (e.State.Role == "Prospective" || e.State.Role == "Candidate") && !slices.Contains(e.Attach.Granted, e.Node.ID)
+	}
+	require.True(t, slices.ContainsFunc(inputs, omitsItself), "the run has no such nominee any more")
+	res, err := traces.Validate(inputs, traces.Options{Run: run})
+	require.NoError(t, err)
+	require.Nil(t, res.Rejection, "%v", cmp.Or(res.Rejection, new(traces.Rejection)).Text())
 }
 
 // TestAttachedDamaged checks that the state in an Attach event is compared with later events. A wrong value must be

@@ -7,7 +7,8 @@ import "github.com/quorate/quorate/checker/contract"
 type Monitor struct {
 	Ghost
 	// resumedIn is the latest epoch at the time of Resume, until a leader of at least that epoch has a high
-	// watermark. Before that, a message may still carry a high watermark that was exposed before the history began.
+	// watermark. Before that, a message may still carry a high watermark that was exposed before the history began,
+	// and a log may have changes of the voters that were committed then.
 	resumedIn Epoch
 }
 
@@ -71,6 +72,7 @@ func (m *Monitor) checkHistory(move *Move, cut *Cut, changed bool) (bad contract
 		m.resumedIn = 0
 	}
 	bad.More &^= HighWatermarkExposed.If(m.resumedIn > 0)
+	bad.First &^= OneChange.If(m.resumedIn > 0)
 	return bad
 }
 

@@ -366,6 +366,9 @@ func (ws *Engine) appendsRecord(n int, log *kraft.Log, start kraft.Offset, epoch
 func (ws *Engine) attachRole(r *kraft.Replica, id int32, a *event.Attach, c *step.Comparison) {
 	nominee := r.Role == kraft.Candidate || r.Role == kraft.Prospective
 	granted, ok := ws.Members.SetOf(a.Granted)
+	if nominee && !ws.Step.Ctx.IsVoter(r) { // a recorder lists only voters, but the specification counts a former voter for itself
+		granted = granted.With(r.ID)
+	}
 	if !ok || nominee != granted.Has(r.ID) || !nominee && granted != 0 || granted&^ws.Members.MayVoters() != 0 {
 		c.Differ("attach.granted", "a set of voters that includes the candidate, or empty in other roles", fmt.Sprint(a.Granted))
 	}
