@@ -238,7 +238,7 @@ func Matches(a, b *Log) bool {
 
 // runAt returns the run that holds offset o, and the run's end offset.
 func (l *Log) runAt(o Offset) (Run, Offset) {
-	at, runs := l.from(o)
+	at, runs := l.partWith(o)
 	for _, r := range runs {
 		at += Offset(r.Count)
 		if o < at {

@@ -94,6 +94,20 @@ func (l *Log) from(o Offset) (Offset, []Run) {
 	return p.end, l.more.above(p)
 }
 
+// partWith returns consecutive runs that include offset o if the log does, and their start offset. Unlike from, it copies nothing.
+func (l *Log) partWith(o Offset) (Offset, []Run) {
+	if l.more == nil {
+		return 0, l.arrayRuns()
+	}
+	runs := l.more.runs
+	for p := l.more.sharedPrefix; p != nil; runs, p = p.runs, p.below {
+		if p.end <= o {
+			return p.end, runs
+		}
+	}
+	return 0, runs
+}
+
 // backward calls show with each run and its end, from last to first, until show returns false.
 func (l *Log) backward(show func(r Run, end Offset) (more bool)) {
 	end, runs := l.end, l.arrayRuns()
