@@ -34,6 +34,40 @@ func (v *validator) addCoverage(s *Stats) {
 	slices.Sort(s.MissingVoters)
 }
 
+// What [Options].Without may list beside the ids of voters.
+const (
+	SharedKey = "key" // a key with which the nodes' data can be compared
+	LogEnd    = "end" // the end of a log of Kafka, on which events of other nodes depend
+)
+
+// Lacking says in one line what a run lacks for a verdict, and what to do about it. It returns "" if the run lacks only what the
+// options accept. Hidden steps that are allowed at a voter by its id replace its trace.
+func (s *Stats) Lacking(opt Options) string {
+	var voters, problems []string
+	for _, id := range s.MissingVoters {
+		isInferred := s.Stream == nil && opt.Hidden > 0 && slices.Contains(opt.HiddenAt, id)
+		if name := fmt.Sprint(id); !isInferred && !slices.Contains(opt.Without, name) {
+			voters = append(voters, name)
+		}
+	}
+	without := voters
+	if len(voters) > 0 {
+		problems = append(problems, fmt.Sprintf("the files have no event of the voters %v (add their files)", voters))
+	}
+	if s.Stream != nil && !linksAllNodes(s.Stream.Keys) && !slices.Contains(opt.Without, SharedKey) {
+		without = append(without, SharedKey)
+		problems = append(problems, "the nodes' data was not compared (record with one quorate.trace.key.file or TraceKey)")
+	}
+	if run := opt.Run; run != nil && run.Kafka != nil && run.Kafka.EndsEarly && !slices.Contains(opt.Without, LogEnd) {
+		without = append(without, LogEnd)
+		problems = append(problems, "a log ends before events of other nodes, which were left out (copy it again)")
+	}
+	if len(problems) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%s. The rest is valid: -without %s accepts that", strings.Join(problems, ", and "), strings.Join(without, ","))
+}
+
 // votersOf returns the current voter set of replica n.
 func (v *validator) votersOf(n int) kraft.Set {
 	if v.stream != nil {

@@ -18,6 +18,8 @@ type Kafka struct {
 	Brokers []int32 `json:"brokers,omitempty"`
 	// NewDisks maps each id that stands for a node with a replaced disk to the id of that node.
 	NewDisks map[int32]int32 `json:"newDisks,omitempty"`
+	// EndsEarly is set if the last events of some nodes were left out, because a log ends before what they depend on.
+	EndsEarly bool `json:"endsEarly,omitempty"`
 	// Undecided is set if a known bug may have occurred without appearing in the logs. The run is then not accepted.
 	Undecided *Doubt `json:"undecided,omitempty"`
 }

@@ -28,11 +28,15 @@ type Shrunk struct {
 	Stopped bool
 }
 
+// MaxSearched is the longest causal past from which [Shrink] drops single events. Each try validates the whole run with hidden steps,
+// and drops only a few events.
+const MaxSearched = 1000
+
 // ErrNotRejected means that the run is not rejected, so there is nothing to shrink.
 var ErrNotRejected = errors.New("the run is not rejected: there is nothing to shrink")
 
 // Shrink reduces a rejected run to the fewest events that are still rejected. It keeps the rejected event's causal
-// past, then drops whole nodes, and then drops single events. Removed events become hidden steps, so each reduction
+// past, then drops whole nodes, and then drops single events, unless that past is above [MaxSearched]. Removed events become hidden steps, so each reduction
 // only loses information. The argument hidden limits the consecutive events dropped from a node, and tries limits
 // the number of validations. After each validation Shrink calls watch, if not nil, with the numbers of tries and of
 // remaining events, and stops if watch returns false.
@@ -74,11 +78,8 @@ func Shrink(inputs []Input, opt Options, hidden, tries int, watch func(tries, le
 	} else if !ok {
 		return nil, errors.New("the run cannot be shrunk: the rejection disappears when only the event's dependencies are kept")
 	}
-	if err := s.loseNodes(); err != nil {
-		return nil, err
-	}
-	for _, size := range []int{s.hidden, 1} {
-		if err := s.dropEvents(size); err != nil {
+	if out.Past <= MaxSearched {
+		if err := s.search(); err != nil {
 			return nil, err
 		}
 	}
@@ -103,6 +104,17 @@ type shrinker struct {
 	found   *Rejection // the rejection of the smallest run so far
 	all     map[int32][]event.Event
 	kept    map[int32][]bool
+}
+
+// search drops whole nodes, then several events at a time, and then single ones.
+func (s *shrinker) search() error {
+	if err := s.loseNodes(); err != nil {
+		return err
+	}
+	if err := s.dropEvents(s.hidden); err != nil {
+		return err
+	}
+	return s.dropEvents(1)
 }
 
 // left returns the number of kept events.

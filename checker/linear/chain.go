@@ -3,13 +3,16 @@ package linear
 // chain is a doubly linked list of operations. Removed operations can be restored in reverse order.
 type chain struct{ next, prev []int32 }
 
-// newChain returns a chain of the listed operations, out of n in total. Index n is the sentinel for both ends.
-func newChain(n int, list []int32) chain {
-	c := chain{make([]int32, n+1), make([]int32, n+1)}
-	at := int32(n)
-	for _, i := range append(list[:len(list):len(list)], int32(n)) {
-		c.next[at], c.prev[i] = i, at
-		at = i
+// newChain returns a chain of the listed operations, out of n in total. Index n+k is the sentinel for both ends of list k. The methods
+// end and first are for a chain with one list.
+func newChain(n int, lists ...[]int32) chain {
+	c := chain{make([]int32, n+len(lists)), make([]int32, n+len(lists))}
+	for k, list := range lists {
+		at := int32(n + k)
+		for _, i := range append(list[:len(list):len(list)], at) {
+			c.next[at], c.prev[i] = i, at
+			at = i
+		}
 	}
 	return c
 }

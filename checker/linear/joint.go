@@ -3,6 +3,7 @@ package linear
 import (
 	"cmp"
 	"fmt"
+	"iter"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -22,13 +23,16 @@ type joint struct {
 	ids    map[valueHash][]int32
 	random *rand.Rand
 
-	known, open chain // the remaining answered and unanswered operations, by call time
-	ends        chain // the remaining answered ones, by return time
-	way         []jointStep
-	hash        [2]uint64 // of the answered operations taken, and the states of all keys
-	spent       *spentOp
-	failed      map[[2]uint64][]jointFailure
-	failures    int
+	known chain // the remaining answered operations, by call time
+	ends  chain // the same, by return time
+	// open has the remaining unanswered operations by call time, in one list for each key. They remain to the end, so a common list would make
+	// each choice as slow as the history is long.
+	open     chain
+	way      []jointStep
+	hash     [2]uint64 // of the answered operations taken, and the states of all keys
+	spent    *spentOp
+	failed   map[[2]uint64][]jointFailure
+	failures int
 
 	most, steps, ahead int
 	until              time.Time
@@ -145,7 +149,14 @@ func newJoint(o *Object, ops []ObjectOp, turns []turn) *joint {
 		sortBy(own.ops, func(op *jointOp) int64 { return int64(op.position) })
 	}
 	called := func(op *jointOp) int64 { return op.Call }
-	j.open = newChain(len(j.ops), sortBy(open, called))
+	ofKey := make([][]int32, len(j.keys))
+	for _, i := range sortBy(open, called) {
+		// An operation whose effect nothing can observe need never take effect.
+		if op := &j.ops[i]; op.leaves == 0 || j.values[op.leaves].wants > 0 || j.keys[op.key].curious > 0 {
+			ofKey[op.key] = append(ofKey[op.key], i)
+		}
+	}
+	j.open = newChain(len(j.ops), ofKey...)
 	j.known = newChain(len(j.ops), sortBy(known, called))
 	j.ends = newChain(len(j.ops), sortBy(known, func(op *jointOp) int64 { return op.Return }))
 	return j
@@ -271,10 +282,26 @@ func (j *joint) waitsFor(op *jointOp) *jointOp {
 
 func (j *joint) done() bool { return j.ends.first() == j.ends.end() }
 
-// isCalled reports whether an operation of a chain was called before any remaining operation returned.
-func (j *joint) isCalled(c *chain, i int32) bool {
+// isCalled reports whether an entry of a chain is an operation that was called before any remaining operation returned.
+func (j *joint) isCalled(i int32) bool {
 	j.steps++
-	return i != c.end() && !j.done() && j.ops[i].Call <= j.ops[j.ends.first()].Return
+	return int(i) < len(j.ops) && !j.done() && j.ops[i].Call <= j.ops[j.ends.first()].Return
+}
+
+// calledOn yields the remaining operations on a key for which isCalled holds.
+func (j *joint) calledOn(key int32) iter.Seq[int32] {
+	return func(yield func(int32) bool) {
+		for i := j.known.first(); j.isCalled(i); i = j.known.next[i] {
+			if j.ops[i].key == key && !yield(i) {
+				return
+			}
+		}
+		for i := j.open.next[int32(len(j.ops))+key]; j.isCalled(i); i = j.open.next[i] {
+			if !yield(i) {
+				return
+			}
+		}
+	}
 }
 
 // limitReached reports whether the search must end. Its budget of steps is like that of [order.stalled].

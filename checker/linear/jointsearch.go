@@ -76,16 +76,11 @@ func (j *joint) choices() (choices []int32, all keySet) {
 	keys := []int32{j.ops[first].key}
 	for n := 0; n < len(keys); n++ {
 		all = all.with(keys[n])
-		for _, c := range []*chain{&j.known, &j.open} {
-			for i := c.first(); j.isCalled(c, i); i = c.next[i] {
-				if j.ops[i].key != keys[n] {
-					continue
-				}
-				if earlier := j.waitsFor(&j.ops[i]); earlier == nil {
-					choices = append(choices, i)
-				} else if !slices.Contains(keys, earlier.key) {
-					keys = append(keys, earlier.key)
-				}
+		for i := range j.calledOn(keys[n]) {
+			if earlier := j.waitsFor(&j.ops[i]); earlier == nil {
+				choices = append(choices, i)
+			} else if !slices.Contains(keys, earlier.key) {
+				keys = append(keys, earlier.key)
 			}
 		}
 	}
@@ -97,7 +92,7 @@ func (j *joint) choices() (choices []int32, all keySet) {
 func (j *joint) takeReads() {
 	for before := -1; before < len(j.way); {
 		before = len(j.way)
-		for i := j.known.first(); j.isCalled(&j.known, i); i = j.known.next[i] {
+		for i := j.known.first(); j.isCalled(i); i = j.known.next[i] {
 			op := &j.ops[i]
 			if state := j.keys[op.key].state; op.reads && j.waitsFor(op) == nil && j.step(op, state) == state {
 				j.take(i, state)
@@ -110,7 +105,7 @@ func (j *joint) takeReads() {
 // can then begin with that block. It reports whether it has found one.
 func (j *joint) takeBlock() bool {
 	start := len(j.way)
-	for i := j.known.first(); j.isCalled(&j.known, i); i = j.known.next[i] {
+	for i := j.known.first(); j.isCalled(i); i = j.known.next[i] {
 		op := &j.ops[i]
 		if !op.writes || !j.isUnwanted(op.key) || j.waitsFor(op) != nil {
 			continue
@@ -140,17 +135,18 @@ func (j *joint) isLost(value int32) bool {
 // isObservable reports whether a pending operation makes a difference to one that can follow it at once. Otherwise it can
 // take effect later, or never.
 func (j *joint) isObservable(pending *jointOp, before, after int32) bool {
-	for _, c := range []*chain{&j.known, &j.open} {
-		for i := c.first(); before != after && j.isCalled(c, i); i = c.next[i] {
-			op := &j.ops[i]
-			if op == pending || op.key != pending.key || op.writes || j.waitsFor(op) != nil {
-				continue
-			}
-			next := j.step(op, after)
-			isIdle := op.Outcome != Known && next == after // it may as well never take effect
-			if next != 0 && !isIdle && next != j.step(op, before) {
-				return true
-			}
+	if before == after {
+		return false
+	}
+	for i := range j.calledOn(pending.key) {
+		op := &j.ops[i]
+		if op == pending || op.writes || j.waitsFor(op) != nil {
+			continue
+		}
+		next := j.step(op, after)
+		isIdle := op.Outcome != Known && next == after // it may as well never take effect
+		if next != 0 && !isIdle && next != j.step(op, before) {
+			return true
 		}
 	}
 	return false

@@ -89,7 +89,7 @@ func TestHistoryCheckFiles(t *testing.T) {
 
 	good := writeHistory(t, aHistory...)
 	bad := writeHistory(t, tampered(6, `"offset":5,"value":"1-3"`, `"offset":3,"value":"1-2"`)...)
-	code, stdout, _ := quorate("history", "check", bad, filepath.Join(good, "history.ndjson"))
+	code, stdout, _ := quorate("history", "check", "-each", bad, filepath.Join(good, "history.ndjson"))
 	require.Equal(t, exitViolated, code, stdout)
 	require.Contains(t, stdout, filepath.Join(good, "history.ndjson")+" ")
 
@@ -172,7 +172,7 @@ func TestLinkToFolder(t *testing.T) {
 func TestHistoryCheckPicture(t *testing.T) {
 	pictures := filepath.Join(t.TempDir(), "new", "pictures")
 	bad := writeHistory(t, tampered(6, `"offset":5,"value":"1-3"`, `"offset":3,"value":"1-2"`)...)
-	code, stdout, stderr := quorate("history", "check", "-picture", pictures, writeHistory(t, aHistory...), bad)
+	code, stdout, stderr := quorate("history", "check", "-each", "-picture", pictures, writeHistory(t, aHistory...), bad)
 	require.Equal(t, exitViolated, code, stdout+stderr)
 	page := filepath.Join(pictures, "2-seed-7.html")
 	require.Contains(t, stdout, "picture: "+page)

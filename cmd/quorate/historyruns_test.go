@@ -39,121 +39,87 @@ func TestFilesOfOneRun(t *testing.T) {
 	finds := storeHeader + answered("get", 2, 5, 6, `"key":"k","value":"a"`)
 	appends := logHeader + answered("append", 1, 1, 2, `"value":"a","offset":0`)
 	type files = map[string]string
+	lacksA := `{"internal":true}` + "\n"
+	const stale = "{:process 0 :type :invoke :f :write :value 1}\n{:process 0 :type :ok :f :write :value 1}\n" +
+		"{:process 0 :type :invoke :f :read}\n{:process 0 :type :ok :f :read :value 2}\n"
+	const staleText = "0\t:invoke\t:read\tnil\n0\t:ok\t:read\t2\n"
+	const asks = "pass -together if they are one run, or -each"
+	healthy := put + finds[len(storeHeader):]
 	for name, c := range map[string]struct {
-		files files
-		code  int
-		says  string
+		files          files
+		code, together int
+		says           string
 	}{
-		"a lost write": {
-			files{"history-1.ndjson": put, "history-2.ndjson": misses(2)},
-			exitViolated, "history-2.ndjson:2  client 2",
-		},
-		"no false alarm": {
-			files{"history-1.ndjson": put, "history-2.ndjson": finds},
-			exitHolds, "checked together: history-1.ndjson, history-2.ndjson",
-		},
+		"a lost write":   {files{"history-1.ndjson": put, "history-2.ndjson": misses(2)}, 1, 1, "history-2.ndjson:2  client 2"},
+		"no false alarm": {files{"history-1.ndjson": put, "history-2.ndjson": finds}, 0, 0, "history-1.ndjson and 1 more"},
 		"a log": {
-			files{"history-1.ndjson": appends, "history-2.ndjson": logHeader + answered("read", 2, 5, 6, `"value":"","offset":0`)},
-			exitViolated, "a stale read",
+			files{"history-1.ndjson": appends, "history-2.ndjson": logHeader + answered("read", 2, 5, 6, `"value":"","offset":0`)}, 1, 1, "a stale read",
 		},
 		"a value in two logs": {
 			files{"history-1.ndjson": appends, "history-2.ndjson": strings.Replace(appends, `"client":1`, `"client":2`, 1)},
-			exitUsage, "history-1.ndjson:2 and history-2.ndjson:2 append the same value",
+			2, 2, "history-1.ndjson:2 and history-2.ndjson:2: the same value is appended twice",
 		},
-		"rotated": {
-			files{"history.ndjson.1": put, "history.ndjson": misses(1)},
-			exitViolated, "history.ndjson.1:2",
+		"a value in two tests": {
+			files{"a/history.ndjson": appends, "b/history.ndjson": strings.Replace(appends, `"return":2`, `"return":3`, 1)}, 3, 2, asks,
 		},
-		"rotated by date": {
-			files{"history.ndjson-20260102": put, "history.ndjson": misses(1)},
-			exitViolated, "a lost write",
+		"two committed logs": {
+			files{"a/history.ndjson": appends, "a/committed.ndjson": lacksA, "b/history.ndjson": logHeader, "b/committed.ndjson": ""}, 3, 2, "logs differ",
 		},
-		"a rotated copy": {
-			files{"history.ndjson.1": put, "history.ndjson": put},
-			exitHolds, "history.ndjson.1: key-value",
-		},
+		"a compressed log":             {files{"history.ndjson": appends, "committed.ndjson.gz": zipped(t, lacksA)}, 1, 1, "not linearizable"},
+		"rotated":                      {files{"history.ndjson.1": put, "history.ndjson": misses(1)}, 1, 1, "history.ndjson.1:2"},
+		"rotated and compressed":       {files{"history.ndjson-20260102.gz": zipped(t, put), "history.ndjson": misses(1)}, 1, 1, "a lost write"},
+		"rotated before the extension": {files{"history.1.ndjson": put, "history.ndjson": misses(1)}, 1, 1, "a lost write"},
+		"a copy":                       {files{"history.ndjson.gz": zipped(t, healthy), "history.ndjson": healthy}, 0, 0, "2 operations"},
 		"a copy of a part": {
-			files{"history-1.ndjson": put, "history-1-copy.ndjson": put, "history-2.ndjson": misses(2)},
-			exitViolated, "a lost write",
+			files{"history-1.ndjson": put, "history-1-copy.ndjson": put, "history-2.ndjson": misses(2)}, 1, 1, "a lost write",
 		},
-		"rotated by the hour": {
-			files{"history.ndjson.2026-01-02T10": put, "history.ndjson": misses(1)},
-			exitViolated, "if these files are of separate runs",
-		},
-		"rotated before the extension": {
-			files{"history.1.ndjson": put, "history.ndjson": misses(1)},
-			exitViolated, "a lost write",
-		},
-		"numbered runs": {
-			files{"history.1.ndjson": put, "history.2.ndjson": misses(1)},
-			exitHolds, "count as 2 runs",
-		},
-		"a later run": {
-			files{"history-1.ndjson": put, "history-2.ndjson": misses(2), "history-3.ndjson": missesLater(2)},
-			exitViolated, "count as 2 runs",
-		},
-		"two runs of two clients": {
-			files{"history-1.ndjson": put, "history-2.ndjson": finds, "history-3.ndjson": missesLater(1), "history-4.ndjson": missesLater(2)},
-			exitHolds, "checked together: history-3.ndjson, history-4.ndjson",
-		},
-		"a restarted client": {
-			files{"history-1.ndjson": put + answered("get", 1, 30, 31, `"key":"x"`), "history-2.ndjson": finds, "history-3.ndjson": missesLater(2)},
-			exitViolated, "history-3.ndjson:2  client 2",
-		},
-		"one client twice at once": {
-			files{"history-1.ndjson": finds + put[len(storeHeader):], "history-2.ndjson": misses(2)},
-			exitHolds, "count as 2 runs",
-		},
-		"clients in common": {
-			files{"history.ndjson": put, "history-1.ndjson": misses(1)},
-			exitHolds, "have clients in common",
-		},
+		"numbered tests":              {files{"history.1.ndjson": put, "history.2.ndjson": misses(1)}, 3, 1, asks},
+		"a restarted client":          {files{"history-1.ndjson": put, "history-2.ndjson": finds, "history-3.ndjson": missesLater(2)}, 3, 1, asks},
+		"a directory for each client": {files{"a/history.ndjson": put, "b/history.ndjson": misses(2)}, 3, 1, "as one run: not linearizable: a lost write"},
+		"correct in two directories":  {files{"a/history.ndjson": put, "b/history.ndjson": finds}, 0, 0, "linearizable"},
+		"one client twice at once":    {files{"history-1.ndjson": healthy, "history-2.ndjson": finds}, 3, 0, "at the same time"},
 		"another label": {
-			files{"history-1.ndjson": put, "history-2.ndjson": strings.Replace(misses(2), `"r"`, `"s"`, 1)},
-			exitHolds, "history-2.ndjson: key-value",
+			files{"history-1.ndjson": healthy, "history-2.ndjson": strings.Replace(misses(2), `"r"`, `"s"`, 1)}, 0, 0, "history-2.ndjson: key-value",
 		},
-		"another directory": {
-			files{"a/history.ndjson": put, "b/history.ndjson": misses(2)},
-			exitHolds, "checked separately: a/history.ndjson, b/history.ndjson",
-		},
-		"another clock": {
-			files{"history-1.ndjson": put, "history-2.ndjson": strings.Replace(misses(2), `"ms"`, `"us"`, 1)},
-			exitHolds, "checked separately",
-		},
-		"a malformed part": {
-			files{"history-1.ndjson": put, "history-2.ndjson": finds + "{"},
-			exitUsage, "history-2.ndjson:3",
-		},
-		"Jepsen's text": {
-			files{"history.ndjson": put, "a/history.txt": ""},
-			exitHolds, "left out: a/history.txt",
-		},
-		"another packing": {
-			files{"history.ndjson": put, "history.edn.gz": ""},
-			exitHolds, "left out: history.edn.gz",
-		},
-		"an unreadable part": {
-			files{"history.ndjson": put, "history.ndjson.1": "x"},
-			exitHolds, "left out: history.ndjson.1 has no header",
-		},
-		"another name": {
-			files{"history.ndjson": put, "client2.jsonl": misses(2)},
-			exitHolds, "left out: client2.jsonl",
-		},
+		"another name":               {files{"history.ndjson": put, "client2.log": misses(2)}, 1, 1, "client2.log:2"},
+		"a malformed part":           {files{"history-1.ndjson": put, "history-2.ndjson": finds + "{"}, 2, 2, "history-2.ndjson:3"},
+		"a part without a header":    {files{"history.ndjson": healthy, "history.ndjson.1": "x"}, 2, 2, "history.ndjson.1"},
+		"an unsupported compression": {files{"history.ndjson": healthy, "client2.jsonl.xz": "\xfd7zXZ\x00...."}, 2, 2, "client2.jsonl.xz"},
+		"compressed Jepsen":          {files{"history.ndjson": healthy, "a/history.edn.gz": zipped(t, stale)}, 1, 1, "not linearizable"},
+		"only Jepsen's text":         {files{"history.ndjson": healthy, "a/history.txt": staleText}, 1, 1, "not linearizable"},
+		"unrelated files":            {files{"history.ndjson": healthy, "history.md": "# Notes", ".bash_history": "ls"}, 0, 0, "linearizable"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			code, output := checkFiles(t, c.files, ".")
 			assert.Equal(t, c.code, code, output)
 			assert.Contains(t, output, c.says)
+			code, output = checkFiles(t, c.files, "-together", ".")
+			assert.Equal(t, c.together, code, output)
 		})
 	}
-	code, output := checkFiles(t, files{"history.ndjson": put, "client2.jsonl": misses(2)}, ".", "client2.jsonl", "history.ndjson")
-	assert.Equal(t, exitViolated, code, output)
-	assert.NotContains(t, output, "left out")
+	code, output := checkFiles(t, files{"a/history.ndjson": healthy, "b/history.ndjson": missesLater(2)}, "-each", "a", "b")
+	assert.Equal(t, exitHolds, code, output)
+	_, output = checkFiles(t, files{"history-1.ndjson": put, "history-2.ndjson": finds}, "-json", ".")
+	assert.Contains(t, output, `"files":["history-1.ndjson","history-2.ndjson"]`)
+}
 
-	_, output = checkFiles(t, files{"history-1.ndjson": put, "history-2.ndjson": finds, "history-3.ndjson": missesLater(1), "history.md": "", ".bash_history": ""}, "-json", ".")
-	assert.Contains(t, output, `"files":["history-1.ndjson","history-2.ndjson"],"sharedLabel":true`)
-	assert.NotContains(t, output, "left out")
+// A history of Jepsen does not say how its registers begin, and its values are equal as Clojure's are.
+func TestValuesOfJepsen(t *testing.T) {
+	op := func(f, argument, result string) string {
+		return fmt.Sprintf("{:process 0 :type :invoke :f %s :value %s}\n{:process 0 :type :ok :f %[1]s :value %[3]s}\n", f, argument, result)
+	}
+	fromZero := map[string]string{"history.edn": op(":read", "nil", "0")}
+	for args, want := range map[string]int{".": exitLimit, "-initial 0 .": exitHolds, "-initial nil .": exitViolated} {
+		code, output := checkFiles(t, fromZero, strings.Fields(args)...)
+		assert.Equal(t, want, code, output)
+	}
+	for pair, want := range map[[2]string]int{
+		{"{:a 1 :b #{2 3}}", "{:b #{3 2}, :a 1}"}: exitHolds, {"[1 2 3]", "(1 2 3N)"}: exitHolds, {"1.50", "15e-1"}: exitHolds,
+		{"{:a 1 :b 2}", "{:a 2 :b 1}"}: exitViolated, {"[1 2 3]", "[3 2 1]"}: exitViolated, {"1", "1.0"}: exitViolated,
+	} {
+		code, output := checkFiles(t, map[string]string{"history.edn": op(":write", pair[0], pair[0]) + op(":read", "nil", pair[1])}, ".")
+		assert.Equal(t, want, code, "%v: %s", pair, output)
+	}
 }
 
 func TestExplanationsOfHistories(t *testing.T) {
@@ -183,7 +149,11 @@ func TestExplanationsOfHistories(t *testing.T) {
 `},
 		"a client with several threads": {
 			storeHeader + answered("put", 1, 0, 5, `"key":"k","value":"a"`) + answered("get", 1, 5, 9, `"key":"k"`) + answered("get", 1, 8, 9, `"key":"x"`),
-			exitHolds, "only the times order the operations of the clients [1]"},
+			exitLimit, "give each thread its own number"},
+		"correct threads": {
+			storeHeader + answered("put", 1, 0, 5, `"key":"k","value":"a"`) + answered("get", 1, 5, 9, `"key":"k","value":"a"`) + answered("get", 1, 8, 9, `"key":"x"`),
+			exitHolds, "based on 3 answered"},
+		"no answered read": {storeHeader + answered("put", 1, 0, 5, `"key":"k","value":"a"`), exitLimit, "no read or compare-and-set succeeded"},
 		"only the lines suggest an order": {
 			storeHeader + answered("put", 1, 5, 5, `"key":"k","value":"a"`) + answered("get", 1, 5, 5, `"key":"k"`), exitLimit, "the clock is too coarse"},
 		"a value from nowhere": {storeHeader + answered("get", 1, 0, 5, `"key":"k","value":"a"`), exitViolated, "a value that no client had written"},

@@ -49,6 +49,8 @@ func TestKafkaLogWithMissingNode(t *testing.T) {
 	require.Contains(t, stdout, "node 3: no log")
 	for _, args := range [][]string{{dir}, append([]string{"-kafka-log"}, logs...)} {
 		code, out := traceCheck(t, args...)
+		require.Equal(t, exitLimit, code, out)
+		code, out = traceCheck(t, append([]string{"-without", "3"}, args...)...)
 		require.Equal(t, exitHolds, code, out)
 		require.Contains(t, out, "there is no trace of [3]; messages assumed:")
 	}

@@ -52,16 +52,18 @@ func TestTraceCommandsTakeRecordings(t *testing.T) {
 		{"check -format svg BAD", exitViolated, "violates StateIsReplay"},
 		{"check -run ../../traces/recorded/seed-3/run.json GOOD", exitHolds, "--run does not apply"},
 		{"check -hidden 2 GOOD", exitHolds, "--hidden does not apply to the events"},
-		{"check -follow GOOD OTHER", exitUsage, "takes a single run, but found 2"},
+		{"check -each -follow GOOD OTHER", exitUsage, "no --each"},
+		{"check -without node3 GOOD", exitUsage, "want the id of a voter, key or end"},
 		{"lines GOOD", exitHolds, `"segment":{"node":3`},
 		{"lines UNREAD", exitLimit, "left out: UNREAD/host4.tar"},
 		{"shrink -o OUT/none GOOD", exitViolated, "nothing to shrink"},
-		{"shrink -o OUT/two GOOD OTHER", exitUsage, "takes a single run"},
+		{"shrink -o OUT/two GOOD ../../traces/recorded/seed-3", exitUsage, "takes a single run"},
 		{"shrink -o OUT/small -most 2 -tries 9 BAD", exitHolds, "--most does not apply"},
 		{"shrink -o OUT/small BAD", exitUsage, "already holds a run"},
 		{"check OUT/small", exitViolated, "differs from the state at that offset"},
 		{"degrade -o OUT/less -without hw,voted,durable -lose 3 GOOD", exitHolds, "node 3: 0 of "},
-		{"check OUT/less", exitHolds, "there is no trace of [3]"},
+		{"check OUT/less", exitLimit, "-without 3 accepts that"},
+		{"check -without 3 OUT/less", exitHolds, "there is no trace of [3]"},
 		{"degrade -o OUT/least -without action GOOD", exitUsage, "--without action does not apply"},
 		{"degrade -o OUT/least -lose 9 GOOD", exitUsage, "node 9 is not in the run"},
 		{"strength UNREAD", exitLimit, "left out: UNREAD/host4.tar"},
@@ -100,7 +102,7 @@ func TestCompressedOldFiles(t *testing.T) {
 	assert.Contains(t, out, "\n  1 calls")
 }
 
-// A running recording can be followed although another one lies below its directory.
+// Following asks the same question as a plain check.
 func TestFollowAboveAnotherRun(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.CopyFS(dir, os.DirFS(killed)))
@@ -108,24 +110,20 @@ func TestFollowAboveAnotherRun(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
 	interrupt()
 	var out bytes.Buffer
-	require.Equal(t, exitHolds, run(ctx, []string{"trace", "check", "-follow", dir}, &out, &out), out.String())
-	assert.Contains(t, out.String(), "left out: the subdirectories")
+	require.Equal(t, exitLimit, run(ctx, []string{"trace", "check", "-follow", dir}, &out, &out), out.String())
+	assert.Contains(t, out.String(), "pass -together")
 }
 
 // Each test has formatted three voters with the same cluster id. The first has run nodes 1 and 2, and the second 2 and 3.
 func TestTwoTestsWithOneClusterID(t *testing.T) {
-	dir := t.TempDir()
-	require.NoError(t, os.CopyFS(dir, os.DirFS("testdata/two-tests")))
+	const dir = "testdata/two-tests"
 	code, out := traceCheck(t, dir)
-	require.Equal(t, exitHolds, code, out)
+	assert.Equal(t, exitLimit, code, out)
+	assert.Contains(t, out, "pass -together if they are one run")
 
-	// If node 3 had its disk all along, they are one cluster that has lost its records.
-	file := filepath.Join(dir, "second", "node-3.ndjson.gz")
-	_, lines, _ := quorate("trace", "lines", file)
-	lines = regexp.MustCompile(`"file":\d+`).ReplaceAllString(lines, `"file":1000`)
-	require.NoError(t, os.WriteFile(file, []byte(zipped(t, lines)), 0o600))
-	require.NoError(t, os.Remove(filepath.Join(dir, "first", "node-3.ndjson.gz")))
-	code, out = traceCheck(t, dir)
+	code, out = traceCheck(t, "-each", "-without", "1,3,key", dir+"/first", dir+"/second")
+	assert.Equal(t, exitHolds, code, out)
+
+	code, out = traceCheck(t, "-together", dir)
 	assert.Equal(t, exitViolated, code, out)
-	assert.Contains(t, out, "an epoch has had two leaders")
 }

@@ -51,7 +51,12 @@ func TestMissingVoterIsNamed(t *testing.T) {
 		require.NoError(t, os.CopyFS(dir, os.DirFS(statesDiffer)))
 		require.NoError(t, os.Remove(filepath.Join(dir, "node-3.ndjson.gz")))
 		require.NoError(t, os.WriteFile(filepath.Join(dir, "node-3.ndjson"), []byte(content), 0o600))
-		code, out := traceCheck(t, dir)
+		for _, without := range []string{"key", "2"} {
+			code, out := traceCheck(t, "-without", without, dir)
+			assert.Equal(t, exitLimit, code)
+			assert.Contains(t, out, "-without 3 accepts that")
+		}
+		code, out := traceCheck(t, "-without", "3", dir)
 		assert.Equal(t, exitHolds, code)
 		assert.Contains(t, out, "events of nodes [1 2]")
 		assert.Regexp(t, `\nverdict: accepted without voter 3 .*\n$`, out)
@@ -59,7 +64,7 @@ func TestMissingVoterIsNamed(t *testing.T) {
 		var report traceReport
 		_, out = traceCheck(t, "-json", dir)
 		require.NoError(t, json.Unmarshal([]byte(out), &report))
-		assert.Equal(t, "accepted", report.Verdict.String())
+		assert.Equal(t, "no verdict", report.Verdict.String())
 		assert.Equal(t, []int32{3}, report.Stats.MissingVoters)
 	}
 }
@@ -75,13 +80,9 @@ func TestSetupEventsBelongToTheirNode(t *testing.T) {
 	}
 }
 
-func TestRunsOfOneClusterAreNamed(t *testing.T) {
-	const first, second = "../../traces/judge/testdata/rotating", "../../traces/judge/testdata/same-ids"
-	code, stdout, _ := quorate("trace", "check", first, second)
-	assert.Equal(t, exitHolds, code)
-	assert.Regexp(t, `verdicts: 2 accepted; 2 accepted runs share the cluster id \S+, and were not compared with each other\n$`, stdout)
-	_, stdout, _ = quorate("trace", "check", "-json", first, second)
-	assert.Equal(t, 2, strings.Count(stdout, `"sharedCluster":`))
-	_, stdout, _ = quorate("trace", "check", first)
-	assert.NotContains(t, stdout, "share the cluster id")
+func TestRunsOfOneCluster(t *testing.T) {
+	for flag, want := range map[string]int{"-each=false": exitLimit, "-each": exitHolds, "-together": exitViolated} {
+		code, out := traceCheck(t, flag, killed, sameIDs)
+		assert.Equal(t, want, code, "%s: %s", flag, out)
+	}
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"strings"
 	"time"
 
@@ -31,7 +32,8 @@ which is rejected at the same entry for the same reason. The result is a recordi
 Of other traces, it first drops the events on which the rejected event does not depend. It
 then removes whole nodes and single events, as long as the same event is rejected for the same
 reason. The validator may insert up to -most hidden steps in place of the removed events,
-and must reject the run whichever steps it inserts.
+and must reject the run whichever steps it inserts. If more than 1,000 events remain after the
+first step, it shrinks them as a recording instead, or keeps them all if they cannot be one.
 
 The result is written to DIR, and the command that validates it is printed. An interrupt
 stops the search and writes the smallest run found so far.
@@ -58,7 +60,8 @@ be read or written, 3 written after an interrupt.`,
 			noteLeftOut(cmd, rec)
 			var s *traces.Shrunk
 			if isRecorded(rec) {
-				s, err = shrinkRecording(cmd.OutOrStdout(), rec, opt, out, tries, watch)
+				stream, _ := traces.StreamOf(rec.Inputs)
+				s, err = shrinkRecording(cmd.OutOrStdout(), stream, opt, out, tries, watch)
 			} else {
 				s, err = shrinkTraces(cmd.OutOrStdout(), rec, opt, out, most, tries, watch)
 			}
@@ -96,9 +99,8 @@ be read or written, 3 written after an interrupt.`,
 }
 
 // shrinkRecording writes the reduced recording, and prints its rejection.
-func shrinkRecording(w io.Writer, rec traces.Recording, opt traces.Options, out string, tries int,
+func shrinkRecording(w io.Writer, stream traces.Stream, opt traces.Options, out string, tries int,
 	watch func(tries, left int) bool) (*traces.Shrunk, error) {
-	stream, _ := traces.StreamOf(rec.Inputs)
 	s, err := judge.Shrink(stream, out, opt, tries, watch)
 	if err != nil {
 		return nil, err
@@ -117,10 +119,23 @@ func shrinkTraces(w io.Writer, rec traces.Recording, opt traces.Options, out str
 	watch func(tries, left int) bool) (*traces.Shrunk, error) {
 	opt.Run = rec.Run
 	s, err := traces.Shrink(rec.Inputs, opt, most, tries, watch)
-	if err == nil {
-		err = writeRecording(out, "shrunk", opt.Run, s.Events)
-	}
 	if err != nil {
+		return nil, err
+	}
+	if s.Past > traces.MaxSearched {
+		temp, err := os.MkdirTemp("", "quorate-shrink")
+		if err != nil {
+			return nil, err
+		}
+		defer os.RemoveAll(temp)
+		if isRejected, err := s.AsRecording(temp, rec.Run); err != nil {
+			return nil, err
+		} else if isRejected {
+			fmt.Fprintf(w, "%d events; the rejected event depends on %d, which are shrunk as a recording\n", s.Before, s.Past-1)
+			return shrinkRecording(w, traces.Stream{Paths: []string{temp}}, traces.Options{}, out, tries, watch)
+		}
+	}
+	if err := writeRecording(out, "shrunk", opt.Run, s.Events); err != nil {
 		return nil, err
 	}
 	fmt.Fprintf(w, "%d events; the rejected event depends on %d; %d are left, after %d runs\n\n%s\n\n",

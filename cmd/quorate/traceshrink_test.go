@@ -52,3 +52,21 @@ func TestTraceShrink(t *testing.T) {
 		require.NotEmpty(t, errs, args)
 	}
 }
+
+// A fault at the end of long traces is shrunk as a recording, which can begin in mid-run.
+func TestShrinkLongTraces(t *testing.T) {
+	list, err := traces.Recordings("../../traces/recorded/seed-15")
+	require.NoError(t, err)
+	events, err := readEvents(list[0].Inputs)
+	require.NoError(t, err)
+	events[1][len(events[1])-1].State.Epoch++
+	bad, out := filepath.Join(t.TempDir(), "bad"), filepath.Join(t.TempDir(), "less")
+	require.NoError(t, writeRecording(bad, "changed", list[0].Run, events))
+
+	code, text, errs := quorate("trace", "shrink", "-o", out, bad)
+	require.Equal(t, exitHolds, code, errs)
+	require.Regexp(t, `shrunk as a recording\n\d+ events; \d\d? are left`, text)
+	code, text = traceCheck(t, out)
+	require.Equal(t, exitViolated, code, text)
+	require.Contains(t, text, "state.epoch")
+}

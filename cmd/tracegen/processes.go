@@ -137,15 +137,12 @@ func (c *processes) start(i int) error {
 	}
 	cmd := exec.Command(c.programs[p.started%len(c.programs)],
 		"-id", fmt.Sprint(p.id), "-dir", p.dir, "-voters", p.voters,
-		"-listen", p.listen, "-client", p.client, "-trace", trace,
+		"-listen", p.listen, "-client", p.client, "-trace", trace, "-trace-key-file", c.keyFile(),
 		"-election-timeout", "300ms", "-fetch-timeout", "800ms", "-request-timeout", "1s", "-cluster-id", "tracegen",
 		// Make the log start at the latest snapshot.
 		"-snapshot-bytes", fmt.Sprint(c.snapshots), "-retention-bytes", "1")
 	if c.calls {
 		cmd.Args = append(cmd.Args, "-trace-calls")
-	}
-	if c.programs[p.started%len(c.programs)] == c.programs[len(c.programs)-1] { // another version may lack the flag
-		cmd.Args = append(cmd.Args, "-trace-key-file", c.keyFile())
 	}
 	cmd.Env = append(os.Environ(), nodeVariable+"=1")
 	p.stderr.Reset()

@@ -29,10 +29,14 @@ func (n *Node) StartTrace(ctx context.Context, path string) error {
 	return err
 }
 
-// keepTraceKey stores the key of a recording node that was given none. A failure only keeps digests from being compared.
+// keepTraceKey warns of a recording node that was given no key, and stores its own. A failure only keeps digests from being compared.
 func (n *Node) keepTraceKey() {
 	if len(n.cfg.TraceKey) > 0 || !n.recorder.On() {
 		return
+	}
+	if n.cfg.Recorder == nil { // otherwise the program that made the recorder names its own setting
+		n.group.Log().Warn("TraceKey is not set, so quorate trace check cannot compare the recorded logs, batches and states "+
+			"with those of other nodes", "node", int(n.cfg.ID))
 	}
 	if err := digest.KeepOwn(n.fsys, n.cfg.Dir); err != nil {
 		n.group.Log().Warn("cannot store the key of the recording", "node", int(n.cfg.ID), "error", err)

@@ -148,7 +148,7 @@ func controllerTLS(t *testing.T) (settings map[string]string, client string) {
 func validateMigration(t *testing.T, recording string, firstKraftd int32) {
 	program, err := quorate()
 	require.NoError(t, err)
-	out, err := exec.Command(program, "trace", "check", recording).CombinedOutput()
+	out, err := exec.Command(program, "trace", "check", "-without", "1,2,3", recording).CombinedOutput()
 	t.Logf("%s", out)
 	require.NoError(t, err)
 	require.Contains(t, string(out), "accepted without voters 1, 2 and 3 ")

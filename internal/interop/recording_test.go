@@ -179,7 +179,8 @@ func checkWindows(t *testing.T, files []string) {
 				window = append(window, name)
 			}
 		}
-		check := startTraceCheck(t, window...)
+		// A voter may have no finished file in a window.
+		check := startTraceCheck(t, append([]string{"-without", "1,2,3,4,5"}, window...)...)
 		assert.NoError(t, check.Wait(), "%v", window)
 		t.Logf("%d files: %s", len(window), regexp.MustCompile(`  \d.*`).FindString(check.Output()))
 	}

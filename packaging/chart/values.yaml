@@ -41,6 +41,12 @@ sasl:
   # Controllers use PLAIN with each other. Brokers and tools may also use SCRAM.
   mechanisms: [PLAIN]
 
+trace:
+  # A secret with the key of the recordings' digests, as from `openssl rand -hex 32`. Set it if `config` has
+  # quorate.trace.dir or quorate.trace.file: without a shared key, `quorate trace check` gives no verdict.
+  secretName: ""
+  key: trace.key
+
 # The listeners, each with a name, a port and optionally a protocol. The controllers use the first with each
 # other. The default protocol follows from the secrets above, and the default list is
 # [{name: CONTROLLER, port: <ports.controller>}]. A second listener lets a running quorum switch to TLS or SASL.

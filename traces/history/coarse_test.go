@@ -150,7 +150,9 @@ func TestCoarseClocks(t *testing.T) {
 			for range *coarseHistories {
 				calls, empty := randomCalls(r, isLog), system{values: map[string]string{}}
 				isRight, res := hasOrder(empty, calls, isLog, true), checkCalls(t, calls, isLog)
-				hasAnswer := slices.ContainsFunc(calls, func(c call) bool { return c.Outcome == linear.Known })
+				hasAnswer := slices.ContainsFunc(calls, func(c call) bool {
+					return c.Outcome == linear.Known && (isLog || c.Kind == linear.Get || c.Kind == linear.CompareAndSet)
+				})
 				require.Equal(t, isRight && hasAnswer, res.Verdict == linear.Linearizable, "%+v\n%+v", res, calls)
 				switch {
 				case !hasAnswer:
@@ -166,6 +168,9 @@ func TestCoarseClocks(t *testing.T) {
 				}
 				if res.Violation != nil && !isLog {
 					requireContradiction(t, calls, res.Violation)
+				}
+				if isRight && len(calls) > 1 {
+					requireNoAlarmForThreads(t, calls, isLog)
 				}
 				if isRight { // the order of the lines can cost a verdict, but cannot raise a false alarm
 					r.Shuffle(len(calls), func(i, j int) { calls[i], calls[j] = calls[j], calls[i] })
@@ -186,4 +191,18 @@ func requireContradiction(t *testing.T, calls []call, v *linear.Violation) {
 		few = append(few, calls[i])
 	}
 	require.False(t, hasOrder(system{values: map[string]string{}}, few, false, true), "%+v\n%+v", v.Contradiction, calls)
+}
+
+// requireNoAlarmForThreads gives all clients of a correct history one number. If their calls then overlap, it must not be refuted.
+func requireNoAlarmForThreads(t *testing.T, calls []call, isLog bool) {
+	threads, overlap := slices.Clone(calls), false
+	for i, a := range calls {
+		threads[i].Client = 0
+		for _, b := range calls[:i] {
+			overlap = overlap || a.Outcome == linear.Known && b.Outcome == linear.Known && a.Call < b.Return && b.Call < a.Return
+		}
+	}
+	if overlap {
+		require.NotEqual(t, linear.NotLinearizable, checkCalls(t, threads, isLog).Verdict, "%+v", threads)
+	}
 }

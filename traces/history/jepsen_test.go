@@ -53,7 +53,7 @@ func TestJepsen(t *testing.T) {
 		"a set that timed out":       {after("invoke cas [1 2]", "info cas [1 2]", "invoke read nil", "ok read 2"), -1},
 		"a set that failed":          {after("invoke cas [1 2]", "fail cas [1 2]", "invoke read nil", "ok read 2"), 2},
 		"a set from another value":   {after("invoke cas [3 2]", "ok cas [3 2]"), 1},
-		"an answer that never came":  {after("invoke write 2"), -1},
+		"an answer that never came":  {after("invoke read nil", "ok read 1", "invoke write 2"), -1},
 		"a register of pairs":        {entries("invoke write [1 2]", "ok write [1 2]", "invoke read nil", "ok read [1 2]"), -1},
 		"a lock":                     {entries("invoke acquire nil", "ok acquire nil", "invoke release nil", "ok release nil", "invoke acquire nil", "ok acquire nil"), -1},
 		"a lock that two have":       {entries("invoke acquire nil", "ok acquire nil", "invoke acquire nil", "ok acquire nil"), 1},

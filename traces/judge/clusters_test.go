@@ -37,11 +37,26 @@ func TestTwoClustersHaveNoVerdict(t *testing.T) {
 		dir := t.TempDir()
 		copyStart(t, "node-1.events", dir, "A")
 		copyStart(t, "node-2.events", dir, second)
-		report, err := judge.Recording(dir)
+		report, err := judge.Stream(t.Context(), traces.Stream{Paths: []string{dir}}, traces.Options{Without: []string{"3"}})
 		require.NoError(t, err)
 		require.Equal(t, want, report.Verdict(), "%v", report.Broken())
 		if want != traces.Accepted {
 			require.ErrorContains(t, report.Broken(), `2 clusters: "A" on nodes [1], "B" on nodes [2]`)
 		}
+	}
+}
+
+func TestEachClusterIsOneRun(t *testing.T) {
+	root := t.TempDir()
+	for dir, cluster := range map[string]string{"1/a": "A", "2/a": "A", "1/b": "B", "2/b": "B"} {
+		require.NoError(t, os.MkdirAll(filepath.Join(root, dir), 0o700))
+		copyStart(t, "node-"+dir[:1]+".events", filepath.Join(root, dir), cluster)
+	}
+	runs, err := traces.Recordings(root)
+	require.NoError(t, err)
+	require.Len(t, runs, 2)
+	for _, run := range runs {
+		require.Equal(t, []int32{1, 2}, run.Nodes)
+		require.Empty(t, run.Doubt)
 	}
 }

@@ -63,6 +63,10 @@ func TestLayouts(t *testing.T) {
 		} {
 			got, err := checkAll(l.write(t))
 			require.NoError(t, err, name)
+			if got[0].Doubt != "" {
+				require.Contains(t, []string{"a directory for each file", "an archive too"}, name)
+				got[0].Doubt = ""
+			}
 			require.Equal(t, []traces.Verdict{want.Verdict()}, verdicts(got), "%s: %v", name, got[0].Broken())
 			if !diverged {
 				assert.Equal(t, want.Traces.Stats.Events, got[0].Traces.Stats.Events, name)
@@ -89,7 +93,7 @@ func TestJoinedAfterTornLine(t *testing.T) {
 		half := files[1].content[:len(files[1].content)/2]
 		report, err := judge.Recording(layout{"all": slices.Concat(half, files[0].content)}.write(t))
 		require.NoError(t, err)
-		require.NoError(t, report.Broken())
+		require.ErrorContains(t, report.Broken(), "The rest is valid: -without 2 accepts that")
 		assert.Empty(t, report.Traces.Stats.Attached, "the oldest file was read")
 		assert.Equal(t, 1, report.Traces.Stats.Torn)
 	}
@@ -135,25 +139,24 @@ func TestLeftOut(t *testing.T) {
 	}
 }
 
-// Runs with equal ids are told apart, also from an edited copy.
-func TestSeparateRuns(t *testing.T) {
+// Files with one cluster id are one run. If they look like repeated tests, a failure gives no verdict.
+func TestRepeatedTests(t *testing.T) {
 	a, b := load(t, rotating, event.BinaryExt, false), load(t, sameIDs, event.BinaryExt, false)
 	bad := load(t, rotating, event.BinaryExt, true)
 	numbered := func(i int, _ string, b []byte) (string, []byte) { return fmt.Sprint(i), b }
-	const accepted, rejected = traces.Accepted, traces.Rejected
 	for name, c := range map[string]struct {
 		files layout
-		want  []traces.Verdict
+		want  traces.Verdict
 	}{
-		"side by side":  {layout{}.place(a, "a", 1, 2, 3).place(b, "b", 1, 2, 3), []traces.Verdict{accepted, accepted}},
-		"on each host":  {layout{}.place(bad, "h%d/a", 1, 2, 3).place(b, "h%d/b", 1, 2, 3), []traces.Verdict{accepted, rejected}},
-		"one directory": {layout{}.place(bad, "a", 1, 2, 3).place(b, "b", 1, 2, 3).each(numbered), []traces.Verdict{accepted, rejected}},
-		"edited copy":   {layout{}.place(a, "a/h%d", 1, 2, 3).place(bad, "b/h%d", 1, 2, 3), []traces.Verdict{accepted, rejected}},
-		"edited host":   {layout{}.place(a, "h%d", 1, 2, 3).place(bad, "other", 3), []traces.Verdict{accepted, traces.Undecided}},
+		"side by side":   {layout{}.place(a, "a", 1, 2, 3).place(b, "b", 1, 2, 3), traces.Undecided},
+		"on each host":   {layout{}.place(a, "h%d/a", 1, 2, 3).place(b, "h%d/b", 1, 2, 3), traces.Undecided},
+		"one directory":  {layout{}.place(a, "a", 1, 2, 3).place(b, "b", 1, 2, 3).each(numbered), traces.Rejected},
+		"edited host":    {layout{}.place(a, "h%d", 1, 2, 3).place(bad, "other", 3), traces.Undecided},
+		"a healthy copy": {layout{}.place(a, "a", 1, 2, 3).place(a, "b", 1, 2, 3), traces.Accepted},
 	} {
 		got, err := checkAll(c.files.write(t))
 		require.NoError(t, err, name)
-		assert.Equal(t, c.want, verdicts(got), name)
+		assert.Equal(t, []traces.Verdict{c.want}, verdicts(got), name)
 	}
 }
 
@@ -170,24 +173,6 @@ func TestNodesOfOneClusterAreCheckedTogether(t *testing.T) {
 		require.NoError(t, err, name)
 		assert.Equal(t, []traces.Verdict{traces.Rejected}, verdicts(got), name)
 	}
-}
-
-// The same loss, but old recordings lie in directories of their own. They could be of another test, so neither run is accepted.
-func TestOldRecordingsInOtherDirectories(t *testing.T) {
-	before, after := load(t, rotating, event.BinaryExt, false), load(t, sameIDs, event.BinaryExt, false)
-	hosts := func() layout { return layout{}.place(before, "h%d/traces", 1).place(after, "h%d/traces", 2, 3) }
-	for name, files := range map[string]layout{
-		"one beside the new one": hosts().place(before, "h%d/saved", 2),
-		"all below the new ones": hosts().place(before, "h%d/traces/old", 2, 3),
-	} {
-		got, err := checkAll(files.write(t))
-		require.NoError(t, err, name)
-		require.Equal(t, []traces.Verdict{traces.Undecided, traces.Undecided}, verdicts(got), name)
-		assert.Contains(t, got[0].Traces.Stats.LeftOutText(), "name their files", name)
-	}
-	got, err := checkAll(layout{}.place(before, "a", 1, 2, 3).place(after, "b", 2, 3).write(t))
-	require.NoError(t, err)
-	assert.Equal(t, []traces.Verdict{traces.Accepted, traces.Accepted}, verdicts(got), "a test without a voter, beside a complete one")
 }
 
 // savedAs returns the files of a node under other names.
@@ -224,7 +209,7 @@ func TestEndlessLine(t *testing.T) {
 	assert.ErrorContains(t, err, "the line is longer than")
 }
 
-// A recording without some fields is still accepted, and stays apart from its original.
+// A recording without some fields is still accepted.
 func TestDegrade(t *testing.T) {
 	all := slices.DeleteFunc(traces.Degradable(), func(name string) bool { return name == "action" || name == "log" })
 	for _, kept := range []string{"durable", "flushed"} {
@@ -238,9 +223,9 @@ func TestDegrade(t *testing.T) {
 				assert.True(t, e == nil || e.Attach != nil || e.State.Has&^(event.HasVoters|event.HasFlushed) == 0)
 		})
 		require.NoError(t, err)
-		got, err := checkAll(rotating, dir)
+		got, err := judge.Stream(t.Context(), traces.Stream{Paths: []string{dir}}, traces.Options{Without: []string{"2"}})
 		require.NoError(t, err)
-		assert.Equal(t, []traces.Verdict{traces.Accepted, traces.Accepted}, verdicts(got))
+		assert.NoError(t, got.Broken())
 	}
 	_, _, err := traces.Stream{Paths: []string{rotating}}.Degrade(t.TempDir(), all, nil)
 	assert.ErrorIs(t, err, traces.ErrNeedsSearch)

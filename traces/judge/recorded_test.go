@@ -145,7 +145,7 @@ func checkAll(paths ...string) (reports []*judge.Report, err error) {
 		if err != nil {
 			return nil, err
 		}
-		reports = append(reports, r)
+		r.Doubt, reports = run.Doubt, append(reports, r)
 	}
 	return reports, nil
 }

@@ -19,17 +19,16 @@ import (
 //	restored  a start on the copies, in a new recording
 //	clone     another such start
 func TestDisksThatWentBack(t *testing.T) {
-	const accepted, undecided = traces.Accepted, traces.Undecided
 	for _, c := range []struct {
 		first, second   string
-		together, apart []traces.Verdict
+		together, apart traces.Verdict
 	}{
-		{"before", "gap", []traces.Verdict{traces.Rejected}, []traces.Verdict{undecided, undecided}},
-		{"before", "restored", []traces.Verdict{undecided, undecided}, []traces.Verdict{undecided, undecided}},
-		{"before", "healthy", []traces.Verdict{accepted}, []traces.Verdict{accepted, accepted}},
-		{"restored", "clone", []traces.Verdict{accepted, accepted}, []traces.Verdict{accepted, accepted}},
+		{"before", "gap", traces.Rejected, traces.Undecided},
+		{"before", "restored", traces.Rejected, traces.Undecided},
+		{"before", "healthy", traces.Accepted, traces.Accepted},
+		{"restored", "clone", traces.Rejected, traces.Undecided},
 	} {
-		for separator, want := range map[string][]traces.Verdict{"-": c.together, "/": c.apart} {
+		for separator, want := range map[string]traces.Verdict{"-": c.together, "/": c.apart} {
 			files := layout{}
 			for _, part := range []string{c.first, c.second} {
 				paths, err := filepath.Glob(filepath.Join("testdata", "rollback", part, "*"))
@@ -41,7 +40,7 @@ func TestDisksThatWentBack(t *testing.T) {
 			}
 			got, err := checkAll(files.write(t))
 			require.NoError(t, err)
-			assert.Equal(t, want, verdicts(got), "%s%s%s", c.first, separator, c.second)
+			assert.Equal(t, []traces.Verdict{want}, verdicts(got), "%s%s%s", c.first, separator, c.second)
 		}
 	}
 }

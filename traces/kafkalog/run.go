@@ -45,7 +45,8 @@ func (log *Log) finish(nodes map[int32]*node) error {
 	for _, n := range nodes {
 		n.forget(func(id int32) bool { return nodes[id] == nil && !q.everVoters[id] })
 	}
-	log.LeftOut = append(log.LeftOut, match(nodes)...)
+	tails := match(nodes)
+	log.LeftOut = append(log.LeftOut, tails...)
 	for _, id := range slices.Sorted(maps.Keys(q.everVoters)) {
 		if nodes[id] == nil || len(nodes[id].events) == 0 || lacksFirstDisk(nodes, id) {
 			log.Missing = append(log.Missing, id)
@@ -54,7 +55,7 @@ func (log *Log) finish(nodes map[int32]*node) error {
 	if err := log.checkLeaders(nodes, q); err != nil {
 		return err
 	}
-	log.Run.Kafka, log.nodes = &traces.Kafka{Release: "3.9"}, map[int32]*node{}
+	log.Run.Kafka, log.nodes = &traces.Kafka{Release: "3.9", EndsEarly: len(tails) > 0}, map[int32]*node{}
 	for _, id := range sorted(nodes) {
 		n := nodes[id]
 		if n.preVote { // assume that all nodes run the same release

@@ -25,6 +25,7 @@ func (c Config) Tune(cfg *node.Config) {
 	}
 	if c.Trace != "" {
 		cfg.Trace = filepath.Join(c.Trace, fmt.Sprintf("node-%d.ndjson", c.ID))
+		cfg.TraceKey = []byte("the key of all nodes in a benchmark")
 	}
 }
 

@@ -37,7 +37,7 @@ func TestOnlyASecretDiffers(t *testing.T) {
 	})
 	t.Run("without a key", func(t *testing.T) {
 		report, node := record(t, "Summer2026", "quorate.trace.key.file=")
-		require.NoError(t, report.Broken())
+		require.ErrorContains(t, report.Broken(), "-without key accepts that")
 		require.Contains(t, report.Traces.Stats.PartialText(), "not compared between 2 keys, used by nodes [1], [2]")
 		node.awaitLog("quorate.trace.key.file is not set")
 	})

@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/internal/recording"
+	"github.com/quorate/quorate/traces"
 	"github.com/quorate/quorate/traces/event"
 	"github.com/quorate/quorate/traces/event/calls"
 )
@@ -82,7 +83,7 @@ func TestDifferentKeys(t *testing.T) {
 	c.write(20)
 	c.stop()
 	report := judged(t, c.dir)
-	require.NoError(t, report.Broken())
+	require.ErrorContains(t, report.Broken(), "The rest is valid: -without key accepts that")
 	assert.Positive(t, report.Calls.State.Batches)
 	assert.Positive(t, report.Calls.State.OtherKey.Batches)
 	assert.Positive(t, report.Calls.State.OtherKey.Loads)
@@ -126,6 +127,6 @@ func TestDifferentKeys(t *testing.T) {
 			}
 			return list
 		})
-		assert.Equal(t, rejected, judged(t, dir).Broken() != nil, "version %d", version)
+		assert.Equal(t, rejected, judged(t, dir).Verdict() == traces.Rejected, "version %d", version)
 	}
 }

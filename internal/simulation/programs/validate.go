@@ -137,6 +137,7 @@ func checkRecording(dir string, options traces.Options, hasFailed bool, counts m
 	}
 	if err == nil {
 		judged := *report
+		judged.Lacking = "" // some scenarios do not record or start each voter, and the keys are checked below
 		if endsBeforeReplica(report) {
 			judged.Traces = nil
 		}

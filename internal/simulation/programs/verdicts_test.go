@@ -118,7 +118,11 @@ func judgeWithout(t *testing.T, r *starts.Replacement, dir, pattern string) *jud
 	require.NoError(t, err)
 	defer found.Close()
 	require.Equal(t, 1, len(found.Runs), "the number of runs in %s: %s", dir, r.Name)
-	report, err := judge.Judge(judge.Run{Traces: found.Runs[0].Inputs}, judge.Options{})
+	var options judge.Options
+	if !r.SharesKey {
+		options.Traces.Without = []string{traces.SharedKey}
+	}
+	report, err := judge.Judge(judge.Run{Traces: found.Runs[0].Inputs}, options)
 	require.NoError(t, err)
 	return report
 }

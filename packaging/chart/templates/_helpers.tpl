@@ -71,6 +71,9 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- $_ := set $keys "sasl.enabled.mechanisms" (join "," .Values.sasl.mechanisms) }}
 {{- $_ := set $keys "sasl.mechanism.controller.protocol" "PLAIN" }}
 {{- end }}
+{{- if (.Values.trace | default dict).secretName }}{{/* --reuse-values of an older release has no trace */}}
+{{- $_ := set $keys "quorate.trace.key.file" (print "/etc/kraftd/trace/" (.Values.trace.key | default "trace.key")) }}
+{{- end }}
 {{- range $key, $value := .Values.config }}
 {{- if has $key (list "node.id" "log.dirs" "metadata.log.dir" "controller.quorum.voters" "controller.quorum.bootstrap.servers" "advertised.listeners" "quorate.format") }}
 {{- fail (printf "config.%s is set by the chart: remove it" $key) }}
@@ -94,8 +97,8 @@ imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
 nodeSelector: {{ toJson .Values.nodeSelector }}
 tolerations: {{ toJson .Values.tolerations }}
 volumes:
-{{- range $name := list "tls" "sasl" }}
-{{- with (get $.Values $name).secretName }}
+{{- range $name := list "tls" "sasl" "trace" }}
+{{- with (get $.Values $name | default dict).secretName }}
   - {name: {{ $name }}, secret: {secretName: {{ quote . }}}}
 {{- end }}
 {{- end }}
@@ -132,8 +135,8 @@ securityContext:
 {{- end }}
 
 {{- define "kraftd.mounts" -}}
-{{- range $name := list "tls" "sasl" }}
-{{- if (get $.Values $name).secretName }}
+{{- range $name := list "tls" "sasl" "trace" }}
+{{- if (get $.Values $name | default dict).secretName }}
 - {name: {{ $name }}, mountPath: /etc/kraftd/{{ $name }}, readOnly: true}
 {{- end }}
 {{- end }}

@@ -32,7 +32,7 @@ func TestForms(t *testing.T) {
 		"[{:a [1 2]} #_{:a 3} [4]]":              {"{:a [1 2]}", "[4]"},
 		`#jepsen.history.Op{:f :read, :t true}`:  {"#jepsen.history.Op {:f :read :t true}"},
 		`#inst "2020-01-01" #{1 #_ #_ 2 3}`:      {`#inst "2020-01-01"`, "#{1}"},
-		`+5 -5 5N 1.50M 1e3 ##Inf - a/b \( \a`:   {"5", "-5", "5", "1.50", "1e3", "##Inf", "-", "a/b", `\(`, `\a`},
+		`+5 -5 5N 1.50M 1e3 ##Inf - a/b \( \a`:   {"5", "-5", "5", "1.5", "1000.0", "##Inf", "-", "a/b", `\(`, `\a`},
 		`"a\"b\\c\u00e9" "\n" "" #"a+"`:          {`"a\"b\\cé"`, "\"\n\"", `""`, `# "a+"`},
 		`#object[java.lang.Object 0x1f "x"] nil`: {`#object [java.lang.Object 0x1f "x"]`, "nil"},
 	} {

@@ -169,11 +169,36 @@ func (r *Reader) form(c byte, depth int) (Value, error) {
 	case c == '\\':
 		v.Kind = Char
 	case '0' <= c && c <= '9' || (c == '-' || c == '+') && len(word) > 1 && '0' <= word[1] && word[1] <= '9':
-		v.Kind, v.Text = Number, strings.TrimRight(strings.TrimPrefix(word, "+"), "NM")
+		v.Kind, v.Text = Number, numberText(word)
 	default:
 		v.Kind = Symbol
 	}
 	return v, nil
+}
+
+// numberText returns the text that equal numbers share. An integer equals no floating-point number.
+func numberText(word string) string {
+	text := strings.TrimRight(strings.TrimPrefix(word, "+"), "NM")
+	if text == "-0" {
+		return "0"
+	}
+	if !strings.ContainsAny(text, ".eE") {
+		return text
+	}
+	if strings.HasSuffix(word, "M") { // exact, and so not rounded
+		if strings.ContainsAny(text, "eE") {
+			return text
+		}
+		return strings.TrimSuffix(strings.TrimRight(text, "0"), ".")
+	}
+	f, err := strconv.ParseFloat(text, 64)
+	if err != nil {
+		return text
+	}
+	if text = strconv.FormatFloat(f, 'g', -1, 64); !strings.ContainsAny(text, ".e") {
+		text += ".0"
+	}
+	return text
 }
 
 // items reads the forms up to a closing bracket.
