@@ -51,7 +51,7 @@ func TestChartOnAPIServer(t *testing.T) {
 	t.Log(run(t, "helm", "lint", "--strict", "chart", "--set", secured))
 	startAPIServer(t, "warn")
 
-	for _, args := range [][]string{{"--set", "clusterId=x,antiAffinity=preferred"}, {"--set", secured + ",tls.passwordKey=password", "--is-upgrade"}} {
+	for _, args := range [][]string{{"--set", "clusterId=x,antiAffinity=preferred"}, {"--set", secured + ",tls.passwordKey=password,trace.secretName=key", "--is-upgrade"}} {
 		manifest := write(t, t.TempDir(), "manifest.yaml", run(t, "helm", append([]string{"template", "q", "chart"}, args...)...))
 		t.Log(run(t, "kubectl", "apply", "--dry-run=server", "--validate=strict", "--warnings-as-errors", "-f", manifest))
 	}

@@ -17,7 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func start(dir string, voters []node.Voter, machine node.Machine) (*node.Node, error) {
+func start(dir string, voters []node.Voter, machine node.Machine, key []byte) (*node.Node, error) {
 	secure, err := node.NewTLS(node.TLSConfig{
 		Keystore: dir + "/node.pem", Truststore: dir + "/ca.pem", ClientAuth: node.ClientAuthRequired,
 	})
@@ -31,6 +31,7 @@ func start(dir string, voters []node.Voter, machine node.Machine) (*node.Node, e
 		Snapshots: snapshot.Policy{MaxBytes: 16 << 20},
 		Retention: snapshot.Retention{MaxBytes: 64 << 20, MaxMs: -1},
 		Trace:     dir + "/node.ndjson",                                   // empty: none
+		TraceKey:  key,                                                    // 32 random bytes, the same on all nodes
 		Core:      core.Config{ElectionTimeout: 1000, FetchTimeout: 2000}, // milliseconds
 	})
 }
@@ -54,7 +55,7 @@ func TestEmbeddingDocument(t *testing.T) {
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "node.pem"), []byte(key+chain), 0o600))
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "ca.pem"), []byte(ca.PEM), 0o600))
 	w := new(words)
-	n, err := start(dir, []node.Voter{{ID: 1, Addr: loopback.Addr(t)}}, w)
+	n, err := start(dir, []node.Voter{{ID: 1, Addr: loopback.Addr(t)}}, w, []byte(strings.Repeat("key ", 8)))
 	require.NoError(t, err)
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()

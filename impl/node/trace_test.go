@@ -3,8 +3,11 @@ package node_test
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"net"
+	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -94,4 +97,23 @@ func TestTraceBeginsLate(t *testing.T) {
 	require.Positive(t, res.Stats.JudgedFrom)
 	require.Equal(t, 1, res.Stats.Crashes)
 	t.Log(res.Stats.PartialText())
+}
+
+func TestRecordingWithoutKeyWarns(t *testing.T) {
+	for key, warns := range map[string]bool{"": true, strings.Repeat("key ", 8): false} {
+		dir := t.TempDir()
+		log, err := os.Create(filepath.Join(dir, "log"))
+		require.NoError(t, err)
+		voter := node.Voter{ID: 1, Addr: loopback.Addr(t)}
+		n, err := node.Start(node.Config{
+			ID: 1, Dir: filepath.Join(dir, "data"), ClusterID: "keys", Voters: []node.Voter{voter}, Listen: voter.Addr,
+			Trace: filepath.Join(dir, "node-1.events"), TraceKey: []byte(key), Logger: slog.New(slog.NewTextHandler(log, nil)),
+		})
+		require.NoError(t, err)
+		require.NoError(t, n.Close())
+		require.NoError(t, log.Close())
+		text, err := os.ReadFile(log.Name())
+		require.NoError(t, err)
+		require.Equal(t, warns, strings.Contains(string(text), "TraceKey is not set"), "%s", text)
+	}
 }
