@@ -1,12 +1,16 @@
 package main
 
 import (
+	"bytes"
 	"encoding/json"
+	"io"
 	"os"
 	"path/filepath"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/traces/event/ndjson"
 
 	"github.com/quorate/quorate/internal/shared/timeline"
 )
@@ -54,4 +58,21 @@ func TestKafkaLogWithMissingNode(t *testing.T) {
 		require.Equal(t, exitHolds, code, out)
 		require.Contains(t, out, "there is no trace of [3]; messages assumed:")
 	}
+}
+
+func TestKafkaLogThatEndsEarly(t *testing.T) {
+	const logs = "../../traces/kafkalog/testdata/kafka-4.4.0-"
+	lines, err := ndjson.Open(logs + "1.log.zst")
+	require.NoError(t, err)
+	defer lines.Close()
+	text, err := io.ReadAll(lines)
+	require.NoError(t, err)
+	half := filepath.Join(t.TempDir(), "1.log")
+	require.NoError(t, os.WriteFile(half, text[:bytes.LastIndexByte(text[:len(text)/2], '\n')+1], 0o600))
+	args := []string{"-kafka-log", half, logs + "2.log.zst", logs + "3.log.zst"}
+	code, out := traceCheck(t, args...)
+	require.Equal(t, exitLimit, code, out)
+	require.Contains(t, out, "-without end accepts that")
+	code, out = traceCheck(t, append([]string{"-without", "end"}, args...)...)
+	require.Equal(t, exitHolds, code, out)
 }

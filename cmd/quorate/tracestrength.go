@@ -70,6 +70,7 @@ func measureStrength(rec *traces.Recording, opt traces.Options) (*traces.Strengt
 	if err != nil {
 		return nil, err
 	}
+	r.Doubt = rec.Doubt
 	r.Lacking = "" // it measures what the files have, as after trace degrade --lose
 	if s := &r.Traces.Stats; r.Verdict() != traces.Accepted {
 		return &traces.Strength{Verdict: r.Verdict(), Events: s.Events, NotTaken: s.NotTaken}, nil

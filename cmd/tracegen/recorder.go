@@ -251,6 +251,10 @@ func (r *recorder) judge(stats *sim.Stats, register linear.Limits) (*judge.Repor
 			return nil, err
 		}
 	}
-	return judge.Judge(judge.Run{Traces: r.inputs(), Clients: &r.history, Log: r.committed},
+	report, err := judge.Judge(judge.Run{Traces: r.inputs(), Clients: &r.history, Log: r.committed},
 		judge.Options{Traces: traces.Options{Run: r.run}, Clients: history.Options{Whole: true, Register: register}})
+	if err == nil {
+		report.Lacking = "" // every event is recorded, so a voter without one has never run
+	}
+	return report, err
 }

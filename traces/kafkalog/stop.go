@@ -48,13 +48,16 @@ func (n *node) stop(restarted int64) {
 }
 
 // stopBefore returns the stop after which a node sent a message that arrived at some time. It returns nil if the
-// node was logging then, or if the logs have no times.
+// node was logging then. In logs without times, any message may follow the end of the log.
 func (n *node) stopBefore(arrived int64, clocks skews, to int32) *stop {
 	bounds, measured := clocks[link{n.id, to}]
 	k := bounds.estimate()
 	for i := range n.stops {
 		s := &n.stops[i]
 		if arrived == 0 || s.when == 0 {
+			if s.restarted == never {
+				return s
+			}
 			continue
 		}
 		// A short log has few exchanges that bound the skew, or none. Any skew within those bounds may be the true one.

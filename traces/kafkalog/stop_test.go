@@ -3,6 +3,7 @@ package kafkalog_test
 import (
 	"fmt"
 	"math/rand/v2"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -51,6 +52,18 @@ func TestLogsEndAnywhere(t *testing.T) {
 		}
 	}
 	require.Positive(t, leftOut)
+}
+
+func TestLogWithoutTimesEndsEarly(t *testing.T) {
+	logs, stamp := releasedLogs(t), regexp.MustCompile(`^\[[\d :,-]+\] `)
+	for _, lines := range logs {
+		for i := range lines {
+			lines[i] = stamp.ReplaceAllString(lines[i], "")
+		}
+	}
+	require.False(t, requireAccepted(t, logs, "whole logs").Run.Kafka.EndsEarly)
+	logs[0] = logs[0][:len(logs[0])/2]
+	require.True(t, requireAccepted(t, logs, "half a log").Run.Kafka.EndsEarly)
 }
 
 // Kafka logs a message after sending it, so a process that is killed may not have logged its last one.
