@@ -166,8 +166,12 @@ func (o *order) limitReached() bool {
 	if o.steps%(1<<12) == 1 && !o.until.IsZero() && time.Now().After(o.until) {
 		o.late = true
 	}
-	return o.late || len(o.visited) > o.most || o.stalled()
+	return o.late || o.isFull() || o.stalled()
 }
+
+// isFull reports whether the cache is at its limit. The prefixes of the longest order do not count, since even a history
+// without any choice has them.
+func (o *order) isFull() bool { return len(o.visited)-o.ahead > o.most }
 
 // stalled reports whether the step budget is used up: 100 steps for each prefix that the search may cache, and
 // 5,000 for each operation that it has ordered. When hundreds of operations overlap, each prefix takes so long that
@@ -179,7 +183,7 @@ func (o *order) ended() (Verdict, string) {
 	switch {
 	case o.late:
 		return Undecided, ""
-	case len(o.visited) > o.most:
+	case o.isFull():
 		return Undecided, fmt.Sprintf("no verdict for %d operations: the search reached its limit of %d partial orders", len(o.ops), o.most)
 	case o.stalled():
 		return Undecided, fmt.Sprintf("no verdict for %d operations: too many overlap for the limit of %d partial orders", len(o.ops), o.most)

@@ -103,3 +103,16 @@ func TestManyOperationsOnOneKey(t *testing.T) {
 	require.Equal(t, Undecided, res.Verdict)
 	require.Contains(t, res.Reason, "the search reached its limit of 5 partial orders")
 }
+
+func TestLongHistoryWithoutChoicesNeedsNoCache(t *testing.T) {
+	var ops []ObjectOp
+	for i := range int64(5000) {
+		ops = append(ops, ObjectOp{Call: 3 * i, Return: 3*i + 1, Input: &KeyValueOp{Kind: Put, Value: fmt.Sprint(i)}})
+	}
+	for _, last := range []KeyValueOp{{Kind: Put, Value: "a"}, {Kind: CompareAndSet, Old: "4998", Value: "a", There: true}} {
+		ops[len(ops)-1].Input = &last
+		res, err := CheckObject(ops, KeyValue(), Limits{Ops: len(ops), Orders: 100, Time: -1})
+		require.NoError(t, err)
+		require.Equal(t, Linearizable, res.Verdict, res.Reason)
+	}
+}

@@ -67,6 +67,9 @@ func (s *sweep) undo(n int) {
 	s.way = s.way[:n]
 }
 
+// maxUncounted is the longest order whose prefixes do not count towards the limit of the cache. It bounds the depth of the stack.
+const maxUncounted = 1 << 20
+
 // from reports whether the remaining operations can be ordered after a block of one value that began at the given
 // time.
 func (s *sweep) from(state uint32, began int64) bool {
@@ -79,6 +82,7 @@ func (s *sweep) from(state uint32, began int64) bool {
 	first, now, n := s.ends.first(), s.now(), len(s.way)
 	v := max(s.kinds[first].sees, s.kinds[first].leaves)
 	stays := v != state && s.lasts(state, began)
+	s.ahead = min(max(s.ahead, n), maxUncounted)
 	key := visited{taken: s.taken}
 	if stays {
 		key.state, key.hidden = state, began
