@@ -58,7 +58,7 @@ func TestCommandsOfTheManual(t *testing.T) {
 	samples := strings.NewReplacer("-o DIR RUN", "-o out/shrunk "+run, "-o DIR FILE...", "-o out/imported "+kafkaLog,
 		"FILE…", kafkaLog, "lines FILE", "lines "+run+"/node-1.ndjson.zst", "FILE", run+"/history.ndjson.zst",
 		"DIR", run, "out/run", run, "out/million", run, " IDGate", " IDGate", " ID", " KAFKA-10533", "NAME", "commit",
-		"host1 host2 host3.tar.gz", "traces/recorded/real-20", "check example", "check "+run)
+		"host1 host2 host3.tar.gz", "traces/recorded/real-20", "check example", "check "+run, "tests/*", run)
 	metadata, err := os.ReadFile("traces/metadatalog/testdata/KAFKA-13173.log")
 	require.NoError(t, err)
 	for _, node := range []string{"controller-1", "controller-2", "controller-3"} {
