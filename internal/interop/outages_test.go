@@ -241,9 +241,11 @@ func (q *failingQuorum) hasFenced() bool {
 // validate ends the quorum, and checks its recordings if it has a kraftd.
 func (q *failingQuorum) validate(t *testing.T) {
 	isRecorded := false
+	var args []string
 	for _, m := range q.members {
 		if m.java {
 			m.process.Kill()
+			args = append(args, "-without", fmt.Sprint(m.id)) // Kafka writes no recording
 		} else {
 			stop(t, m.process)
 			isRecorded = true
@@ -254,7 +256,7 @@ func (q *failingQuorum) validate(t *testing.T) {
 	}
 	t.Run("recording", func(t *testing.T) {
 		keepRecording(t, q.traces)
-		check := startTraceCheck(t, q.traces)
+		check := startTraceCheck(t, append(args, q.traces)...)
 		assert.NoError(t, check.Wait())
 		t.Logf("%s:\n%s", q.name, check.Output())
 	})
