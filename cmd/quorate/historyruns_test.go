@@ -84,6 +84,8 @@ func TestFilesOfOneRun(t *testing.T) {
 		"another name":               {files{"history.ndjson": put, "client2.log": misses(2)}, 1, 1, "client2.log:2"},
 		"a malformed part":           {files{"history-1.ndjson": put, "history-2.ndjson": finds + "{"}, 2, 2, "history-2.ndjson:3"},
 		"a part without a header":    {files{"history.ndjson": healthy, "history.ndjson.1": "x"}, 2, 2, "history.ndjson.1"},
+		"a rotated client's file":    {files{"c1.ndjson": healthy, "c1.ndjson.1": misses(2)[len(storeHeader):]}, 2, 2, "c1.ndjson.1"},
+		"a wrong header":             {files{"c1.ndjson": healthy, "c2.log": strings.Replace(misses(2), "}", `,"host":"b"}`, 1)}, 2, 2, "c2.log:1"},
 		"an unsupported compression": {files{"history.ndjson": healthy, "client2.jsonl.xz": "\xfd7zXZ\x00...."}, 2, 2, "client2.jsonl.xz"},
 		"compressed Jepsen":          {files{"history.ndjson": healthy, "a/history.edn.gz": zipped(t, stale)}, 1, 1, "not linearizable"},
 		"only Jepsen's text":         {files{"history.ndjson": healthy, "a/history.txt": staleText}, 1, 1, "not linearizable"},
@@ -101,6 +103,22 @@ func TestFilesOfOneRun(t *testing.T) {
 	assert.Equal(t, exitHolds, code, output)
 	_, output = checkFiles(t, files{"history-1.ndjson": put, "history-2.ndjson": finds}, "-json", ".")
 	assert.Contains(t, output, `"files":["history-1.ndjson","history-2.ndjson"]`)
+}
+
+func TestHistoriesBehindLinks(t *testing.T) {
+	files := map[string]string{
+		"run/host1/history.ndjson": storeHeader + answered("put", 1, 1, 2, `"key":"k","value":"a"`) + answered("get", 1, 3, 4, `"key":"k","value":"a"`),
+		"mounted/history.ndjson":   storeHeader + answered("get", 2, 5, 6, `"key":"k"`),
+		"unrelated/history.ndjson": "{",
+	}
+	code, output := checkFiles(t, files, "run")
+	require.Equal(t, exitHolds, code, output)
+	for link, target := range map[string]string{"host2": "../mounted", "again": "host1", "up": "..", "dangling": "nowhere"} {
+		require.NoError(t, os.Symlink(target, "run/"+link))
+	}
+	code, stdout, stderr := quorate("history", "check", "-together", "-json", "run")
+	assert.Equal(t, exitViolated, code, stdout+stderr)
+	assert.Contains(t, stdout, `"files":["run/host1/history.ndjson","run/host2/history.ndjson"]`)
 }
 
 // A history of Jepsen does not say how its registers begin, and its values are equal as Clojure's are.
