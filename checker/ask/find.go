@@ -63,7 +63,7 @@ func find(spec *explore.Erased, text string, opt explore.Options) (_ *report.Res
 		}
 		return 0
 	}
-	r, err := explore.Search(spec, opt, matches)
+	r, err := explore.Search(spec, opt, explore.Remembered(spec, only.names, matches))
 	if err != nil {
 		return nil, err
 	}

@@ -50,6 +50,8 @@ type predicate struct {
 	program *vm.Program
 	// These report which of the step's names the predicate uses.
 	step, before, changed bool
+	// names are its identifiers.
+	names []string
 }
 
 // compileQuery parses a query and compiles its predicates. If the query has no temporal operator, it also returns
@@ -213,6 +215,7 @@ func (u *stepNames) checkComparison(field, word ast.Node) {
 func (u *stepNames) Visit(node *ast.Node) {
 	switch n := (*node).(type) {
 	case *ast.IdentifierNode:
+		u.names = append(u.names, n.Value)
 		switch n.Value {
 		case nameAction, nameProcess:
 			u.step = true
