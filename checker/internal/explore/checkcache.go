@@ -32,8 +32,7 @@ func (w *tupleWorker) check(t *Tuple, hint uint32) (violated contract.PropSet) {
 		key := uint64(seen[i])<<32 | uint64(t.ghost())
 		slot := &w.checkCache.ones[key*store.Spread>>(64-12)]
 		if *slot != key {
-			p := w.sys.checkOne(w.outlines.At(seen[i]), w.ghosts.At(t.ghost()))
-			w.bits.require("CheckOne", p, contract.PropSet{})
+			p := w.checkOne(t[i], t.ghost())
 			violated = violated.Or(p)
 			if !p.Any() {
 				*slot = key
@@ -48,8 +47,7 @@ func (w *tupleWorker) check(t *Tuple, hint uint32) (violated contract.PropSet) {
 			key := uint64(seen[i])<<32 | uint64(seen[j])
 			slot := &w.checkCache.pairs[key*store.Spread>>(64-14)]
 			if *slot != key {
-				p := w.sys.checkPair(w.outlines.At(seen[i]), w.outlines.At(seen[j]))
-				w.bits.require("CheckPair", p, contract.PropSet{})
+				p := w.checkPair(t[i], t[j])
 				violated = violated.Or(p)
 				if !p.Any() {
 					*slot = key

@@ -17,7 +17,7 @@
 // components.go (the numbered values), memo.go (cached steps), checkcache.go (cached checks), and canonical.go and
 // orbits.go (symmetry). flat.go runs the same System on plain structs.
 //
-// sets.go hands a System to package sets, and sets_samples.go and sets_outlines.go test the result. unlimited.go takes the
+// sets.go hands a System to package sets, and sets_samples.go and calltests.go test the result. unlimited.go takes the
 // steps of a System that has more messages in flight than a Tuple holds.
 //
 // dfs.go explores depth first. walker.go takes steps for the other searches: nearest.go (several counterexamples),

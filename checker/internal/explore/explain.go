@@ -97,7 +97,7 @@ func notes(info *contract.Info, opt *Options, selected contract.PropSet, r *repo
 	if len(restating) > 0 {
 		add("These properties restate a guard, so they are no evidence that the guard is right: %s.", strings.Join(restating, ", "))
 	}
-	add("Only states and steps were checked. Liveness, that is, whether something eventually happens, was not checked.")
+	add("This search checks only states and steps. Liveness, that is, whether something eventually happens, needs another.")
 	return list
 }
 

@@ -12,9 +12,7 @@ import (
 // they can exchange states.
 type numberedSystem struct {
 	*tupleWorker
-	spec *Erased
-	// calls has the calls that were answered from outlines.
-	calls   outlineCalls
+	spec    *Erased
 	renamed map[renamedValue]uint32
 }
 
@@ -25,10 +23,19 @@ type renamedValue struct {
 	id   uint32
 }
 
-func newNumberedSystem(spec *Erased, s *interned, validates bool) *numberedSystem {
-	return &numberedSystem{
-		tupleWorker: s.Fork().(*internedWorker).w, spec: spec, renamed: map[renamedValue]uint32{},
-		calls: outlineCalls{isOn: validates && s.sys.outline != nil},
+func newNumberedSystem(spec *Erased, s *interned) *numberedSystem {
+	return &numberedSystem{tupleWorker: s.Fork().(*internedWorker).w, spec: spec, renamed: map[renamedValue]uint32{}}
+}
+
+// beginCallTests makes the search test its calls, under the renamings that it uses.
+func (n *numberedSystem) beginCallTests(selected contract.PropSet, renamings []contract.Perm) {
+	n.tests = newCallTests(keptChecks, selected)
+	n.tests.perms = renamings
+	n.tests.rename = func(c *component, k int, id uint32) uint32 {
+		if c == n.procs {
+			return n.RenameProcess(renamings[k], id)
+		}
+		return n.rename(c, renamings[k], id, 0)
 	}
 }
 
@@ -126,7 +133,6 @@ func (n *numberedSystem) Outline(process uint32, of contract.Sight) uint32 {
 // Observe implements sets.System.
 func (n *numberedSystem) Observe(ghost uint32, actor int, old uint32, now sets.Processes) (uint32, contract.PropSet) {
 	defer n.locatePanic(now[actor])
-	n.keep(&n.calls.observes, keptObserves, observeCall(ghost, actor, old, now[:n.size]))
 	t := Tuple{tupleGhost: ghost}
 	var watched [contract.MaxProcesses]uint32
 	for i, id := range now[:n.size] {
@@ -138,19 +144,13 @@ func (n *numberedSystem) Observe(ghost uint32, actor int, old uint32, now sets.P
 // CheckOne implements sets.System.
 func (n *numberedSystem) CheckOne(process, ghost uint32) contract.PropSet {
 	defer n.locatePanic(process)
-	n.keep(&n.calls.ones, keptChecks, checkCall(ghost, process))
-	violated := n.sys.checkOne(n.outlineOf(process, contract.SightChecked), n.ghosts.At(ghost))
-	n.bits.require("CheckOne", violated, none)
-	return violated
+	return n.checkOne(process, ghost)
 }
 
 // CheckPair implements sets.System.
 func (n *numberedSystem) CheckPair(a, b uint32) contract.PropSet {
 	defer n.locatePanic(a, b)
-	n.keep(&n.calls.pairs, keptChecks, checkCall(0, a, b))
-	violated := n.sys.checkPair(n.outlineOf(a, contract.SightChecked), n.outlineOf(b, contract.SightChecked))
-	n.bits.require("CheckPair", violated, none)
-	return violated
+	return n.checkPair(a, b)
 }
 
 // RenameProcess implements sets.System.

@@ -152,6 +152,7 @@ type tupleWorker struct {
 	charged frame // a copy of base in which one budget counter is incremented
 	stack   [maxInner + 2]partialStep
 
+	tests        *callTests // nil if there are none
 	checkCache   checkCache
 	observations observations
 }

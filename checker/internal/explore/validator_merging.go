@@ -36,6 +36,9 @@ func (s *search) validateLast(selected contract.PropSet) error {
 	if s.opt.audited && s.peers == nil {
 		return nil
 	}
+	if err := s.peers.agree(s.endCallTests()); err != nil {
+		return err
+	}
 	return s.peers.agree(validateMerging(s.workers[0].spec, &s.opt, selected, s.distinct()))
 }
 
