@@ -558,7 +558,8 @@ func TestMistakesInLiveness(t *testing.T) {
 		}
 	}
 	(&fault{"within the bound", lock(true, "bounded"), 1, `violated (within the bounds: bound 0)…the bound "bound 0" blocks a step at the end`}).try(t, "live -within-bounds")
-	(&fault{"safety alone", lock(false, ""), 0, "Liveness was not checked: mine live -model mutex2"}).try(t, "check -model mutex2")
+	(&fault{"one model", lock(false, ""), 1, "counterexample to EveryoneEnters"}).try(t, "check -model mutex2")
+	(&fault{"one model with a bound", lock(true, "bounded"), 3, "no verdict on liveness"}).try(t, "check -model mutex2")
 }
 
 func TestRunRefusesASystemThatCannotSend(t *testing.T) {

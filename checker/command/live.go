@@ -28,7 +28,8 @@ func (p *Program) live() *cobra.Command {
 
 A counterexample is a lasso: a path to some state, then a fair cycle that repeats for
 ever. Each model states its assumptions. If a bound blocks a step there is no verdict
-(exit code 2) unless -within-bounds is given. A property that no behaviour tests is
+(exit code 2) unless -within-bounds is given, or package model shows that the step is
+not fair. A property that no behaviour tests is
 vacuous (exit code 1).
 
 Without -model, check all live models against their pinned counts, and every liveness

@@ -35,5 +35,8 @@ func (p *pipe) Write(b []byte) (int, error) {
 	return n, err
 }
 
+// Unwrap returns the writer below p.
+func (p *pipe) Unwrap() io.Writer { return p.Writer }
+
 // survivePipes makes writes to a closed pipe fail instead of ending the process.
 func survivePipes() { signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) }

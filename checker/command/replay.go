@@ -99,7 +99,7 @@ reported), with 1 if it is rejected, and with 3 if there is no verdict.`,
 	cmd.Flags().DurationVar(&logs.Skew, "skew", 0, "for several logs: the maximum clock skew between them")
 	cmd.Flags().BoolVar(&logs.AllowEmpty, "allow-empty", false, "for logs: accept a log without events")
 	cmd.Flags().BoolVar(&logs.Unordered, "unordered", false, "for several logs: accept any merge of events that their times do not order")
-	cmd.Flags().BoolVar(&logs.Strict, "strict", false, "for logs: give no verdict if an attribute was not compared, a last line is cut off, or the times leave the order open")
+	cmd.Flags().BoolVar(&logs.Strict, "strict", false, "for logs: give no verdict if an attribute was not compared, or a last line is cut off")
 	cmd.Flags().IntVar(&limit, "max-states", 100_000, "stop with exit code 3 if more than this many model states match one state of the trace")
 	return cmd
 }

@@ -110,6 +110,19 @@ func (c *Case) LiveFlags(v module.Variant) (flags string, has bool) {
 	return flags, listed || c.DeclaresLiveness(v)
 }
 
+// ClaimedLiveness returns the live model that is this very model, or nil. A specification may declare properties that
+// hold only in some of its models, so only the list of live models shows what a model claims.
+func (c *Case) ClaimedLiveness(v module.Variant) *module.Live {
+	if len(c.Module().Lives) == 0 && !c.DeclaresLiveness(c.Under(v)) { // LiveModels would have to build another model.
+		return nil
+	}
+	name := cmp.Or(c.listed, c.Name)
+	l, _ := module.Named(c.Module().LiveModels(), func(l *module.Live) bool {
+		return l.Name == name && l.Model == name && l.New == nil && len(l.Set) == 0
+	})
+	return l
+}
+
 // Under returns v, or the model's own variant if v is the zero value.
 func (c *Case) Under(v module.Variant) module.Variant {
 	if v == (module.Variant{}) {

@@ -365,7 +365,7 @@ func (l *liveRun) build(opt *explore.Options) (err error) {
 			depth, endOfLevel = depth+1, l.n
 		}
 		if opt.MaxDistinct > 0 && uint64(l.n) > opt.MaxDistinct || opt.MaxDepth > 0 && depth > opt.MaxDepth {
-			return fmt.Errorf("%s: liveness: the limit on states or depth leaves the state graph incomplete, so infinite behaviours cannot be checked", l.info.Name)
+			return fmt.Errorf("%s: liveness: %w", l.info.Name, ErrIncomplete)
 		}
 		if from%4096 == 0 && ended.Err() != nil {
 			l.canceled = true

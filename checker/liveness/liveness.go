@@ -62,6 +62,8 @@ func runErased(spec *explore.Erased, live *contract.Liveness, opt explore.Option
 	if err := l.build(&opt); err != nil {
 		return nil, err
 	}
+	audit, isAudited := spec.Original.(audited)
+	l.within = l.within || isAudited && !audit.CutsFairSteps()
 	r := &Result{
 		Spec: l.info.Name, Legend: l.info.Legend, Assumes: l.live.Assumes, Status: report.Holds,
 		Distinct: uint64(l.n), Edges: uint64(len(l.to)), Exact: l.exact, Processes: l.info.Processes,
@@ -75,13 +77,16 @@ func runErased(spec *explore.Erased, live *contract.Liveness, opt explore.Option
 		return nil, err
 	} else {
 		r.Graph = l.export()
-		if a, ok := spec.Original.(audited); ok {
-			a.ConcludeLiveness(r, func(fair []contract.Fairness) bool { return l.violatesUnder(fair, opt.Properties) })
+		if isAudited {
+			audit.ConcludeLiveness(r, func(fair []contract.Fairness) bool { return l.violatesUnder(fair, opt.Properties) })
 		}
 	}
 	r.Bytes, r.Seconds = l.bytes(), time.Since(began).Seconds()
 	return r, nil
 }
+
+// ErrIncomplete reports that a run has reached Options.MaxDistinct or Options.MaxDepth.
+var ErrIncomplete = errors.New("the limit on states or depth leaves the state graph incomplete, so infinite behaviours cannot be checked")
 
 // LimitError reports that a liveness model has no verdict, because a bound disables a step that the assumptions do
 // not exclude.

@@ -8,6 +8,9 @@ import (
 
 // audited is implemented by the specifications of package model, which report what a verdict assumes.
 type audited interface {
+	// CutsFairSteps reports whether a bound has excluded a step of a fair action. If none has, every fair behaviour
+	// within the bounds is one of the unbounded model, so a verdict within them is sound.
+	CutsFairSteps() bool
 	// ConcludeLiveness completes a result. violates reports whether a property is violated under other fairness
 	// conditions. They may test only the parameter bits that the specification's own conditions test.
 	ConcludeLiveness(r *Result, violates func([]contract.Fairness) bool)

@@ -161,7 +161,7 @@ func TestPassAccountsForTheModel(t *testing.T) {
 		m, a := newOffices(2, model.Network[mail]{})
 		change(m, a)
 		r, err := m.Check(checker.Options{Workers: 1})
-		require.NoError(t, err, want)
+		require.Equal(t, strings.Contains(want, "never handled") || strings.Contains(want, "never applied"), err != nil, "%s: %v", want, err)
 		require.Contains(t, r.String(), want)
 	}
 }
@@ -169,7 +169,8 @@ func TestPassAccountsForTheModel(t *testing.T) {
 func TestOptionsThatHideBehaviours(t *testing.T) {
 	warnings := func(m *model.Model[postOffice], opt checker.Options) string {
 		r, err := m.Check(opt)
-		require.NoError(t, err)
+		require.NotNil(t, r, "%v", err)
+		require.Equal(t, len(r.Safety.Warnings) > 0, err != nil, "%v", err)
 		return strings.Join(r.Safety.Warnings, "\n")
 	}
 	m, a := newOffices(1, model.Network[mail]{FIFO: true})
@@ -195,7 +196,9 @@ func TestOptionsThatHideBehaviours(t *testing.T) {
 	require.Contains(t, warnings(m, checker.Options{}), "Net is Lossy, but loses nothing")
 	m, _ = newOffices(1, model.Network[mail]{})
 	require.Empty(t, warnings(m, checker.Options{}))
-	require.Contains(t, warnings(m, checker.Options{SkipValidation: true}), "validation was skipped")
+	require.Empty(t, warnings(m, checker.Options{SkipValidation: true}))
+	m, _ = newOffices(1, model.Network[mail]{})
+	require.Contains(t, warnings(m.Strict(), checker.Options{SkipValidation: true}), "validation was skipped")
 }
 
 func TestAnonymousMessagesAreFair(t *testing.T) {
@@ -260,6 +263,7 @@ func TestResumeBlamesAnEdit(t *testing.T) {
 func TestAnInvariantMayKeepAClone(t *testing.T) {
 	m, a := newOffices(1, model.Network[mail]{})
 	once(a, "ping")
+	m.Assume("unhandled ping", "it only fills the network")
 	var kept []postOffice
 	m.Invariant("Keep", func(s *postOffice) bool { kept = append(kept, model.Clone(*s)); return true })
 	_, err := m.Check(checker.Options{Workers: 1})

@@ -23,8 +23,8 @@ type Result struct {
 }
 
 // Check explores the model and checks all of its properties. It uses a declared symmetry for safety.
-// The error is nil only if every property holds, every goal is reached and every action is taken, and if a
-// [Model.Strict] model has no warning. Result.Safety has the warnings of both searches. The
+// The error is nil only if every property holds, every goal is reached and every action is taken, and if no
+// warning is unanswered. Result.Safety has the warnings of both searches. The
 // result is nil if the model could not be explored.
 func (m *Model[S]) Check(opt checker.Options) (*Result, error) { return check(m.definition(), opt) }
 
@@ -43,7 +43,6 @@ func check(d *machine.Definition, opt checker.Options) (_ *Result, err error) {
 	name, status, violations := s.Info().Name, r.Safety.Status, r.Safety.Violations
 	opt.Symmetry = false
 	if status == checker.Holds && live {
-		opt.WithinBounds = opt.WithinBounds || !d.CutsFairSteps()
 		if r.Liveness, err = s.RunLiveness(opt); err != nil {
 			return nil, err
 		}

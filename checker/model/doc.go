@@ -4,7 +4,7 @@
 //		Queue []string
 //		Done  map[string]bool
 //	}
-//	m := model.New("jobs", State{}).Strict()
+//	m := model.New("jobs", State{})
 //	model.Action(m, "Put", []string{"a", "b"}, func(s *State, job string) bool {
 //		if s.Done[job] || slices.Contains(s.Queue, job) {
 //			return false
@@ -33,8 +33,8 @@
 //
 // # Assumptions
 //
-// A check warns of each construct that has two readings, unless its verdict covers both. [Model.Strict] makes such a
-// warning fail the check, and [Model.Assume] answers one. docs/checker.md lists the constructs.
+// A check warns of each construct that has two readings, unless its verdict covers both. Such a warning fails the
+// check, until [Model.Assume] or a change of the model answers it. docs/checker.md lists the constructs.
 //
 // # Speed
 //

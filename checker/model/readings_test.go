@@ -29,11 +29,11 @@ func passes[S any](t *testing.T, m *model.Model[S]) string {
 	return r.String()
 }
 
-// warns requires that a model fails only because it is strict, and returns its single warning.
+// warns requires that a model fails only for a single warning, and returns that.
 func warns[S any](t *testing.T, m *model.Model[S]) string {
 	t.Helper()
-	r, err := m.Strict().Check(oneWorker)
-	require.ErrorContains(t, err, "strict and has 1 unanswered warning")
+	r, err := m.Check(oneWorker)
+	require.ErrorContains(t, err, "has 1 unanswered warning")
 	require.Equal(t, report.Vacuous, r.Safety.Status)
 	return r.Safety.Warnings[0]
 }
@@ -236,12 +236,90 @@ func TestSampledTests(t *testing.T) {
 		model.Symmetric(m, both)
 		return m
 	}
-	r, err := build(func(*state, model.Actor) bool { return model.SetOf(1, 2).Slice()[0] > 0 }).Check(oneWorker)
-	require.NoError(t, err)
-	require.Regexp(t, `"sampled order".*"sampled symmetry"`, fmt.Sprint(r.Safety.Warnings))
 	require.Contains(t, passes(t, build(func(*state, model.Actor) bool { return true })), "uses no symmetry")
-	_, err = build(func(s *state, _ model.Actor) bool { s.Done = s.Count[0] == limit; return true }).Check(oneWorker)
+	_, err := build(func(s *state, _ model.Actor) bool { s.Done = s.Count[0] == limit; return true }).Check(oneWorker)
 	require.ErrorContains(t, err, "invalid symmetry: action End", "the sample has the first steps of each action")
+}
+
+// A tie may occur in one state of a large model, late among the steps of its action.
+func TestOrdersAreTestedInEveryState(t *testing.T) {
+	type state struct{ A, B, Picked int }
+	const limit = 160
+	build := func(tieAt int) *model.Model[state] {
+		m := model.New("ties", state{})
+		m.Action("A", func(s *state) bool { s.A++; return s.A <= limit })
+		m.Action("B", func(s *state) bool { s.B++; return s.B <= limit })
+		m.Action("Pick", func(s *state) bool {
+			items := model.SetOf(0, 1).Slice()
+			if s.A == tieAt && s.B == tieAt {
+				s.Picked = items[0]
+			}
+			return true
+		})
+		m.Invariant("First", func(s *state) bool { return s.Picked == 0 })
+		return m
+	}
+	for _, tieAt := range []int{70, 71, limit - 2} { // in a full batch, and in the last one
+		require.Contains(t, warns(t, build(tieAt)), fmt.Sprintf("a: %d, b: %[1]d", tieAt))
+	}
+	require.Contains(t, passes(t, build(-1)), "reordered in every state")
+}
+
+// With ten entries, the repeats of one state miss the tie once in a hundred million times.
+func TestGoMapsAreTestedInEveryState(t *testing.T) {
+	type state struct {
+		A, B  int
+		Votes map[int]bool
+	}
+	const limit = 145
+	m := model.New("ties", state{})
+	m.Action("A", func(s *state) bool { s.A++; return s.A <= limit && len(s.Votes) == 0 })
+	m.Action("B", func(s *state) bool { s.B++; return s.B <= limit && len(s.Votes) == 0 })
+	m.Action("Vote", func(s *state) bool {
+		if s.A != s.B || len(s.Votes) > 0 {
+			return false
+		}
+		for n := range 10 {
+			s.Votes[n] = true
+		}
+		return true
+	})
+	m.Action("Count", func(s *state) bool {
+		for first := range s.Votes {
+			if s.A == limit-3 && s.B == s.A {
+				s.B = -first - 1
+			}
+			break
+		}
+		return true
+	})
+	m.Invariant("Small", func(s *state) bool { return s.A <= limit })
+	_, err := m.Check(oneWorker)
+	require.ErrorContains(t, err, "two calls of action Count give different results")
+}
+
+func TestEmptySlicesOfALargeModel(t *testing.T) {
+	type state struct {
+		A, B  int
+		Queue []int
+	}
+	build := func(isNew func([]int) bool) *model.Model[state] {
+		m := model.New("queue", state{})
+		m.Action("A", func(s *state) bool { s.A++; return s.A <= 110 })
+		m.Action("B", func(s *state) bool { s.B++; return s.B <= 110 })
+		m.Action("Fill", func(s *state) bool { was := isNew(s.Queue); s.Queue = []int{1}; return was })
+		m.Action("Take", func(s *state) bool {
+			if len(s.Queue) == 0 {
+				return false
+			}
+			s.Queue = s.Queue[1:]
+			return true
+		})
+		m.Invariant("Short", func(s *state) bool { return len(s.Queue) < 2 })
+		return m
+	}
+	passes(t, build(func(queue []int) bool { return len(queue) == 0 }))
+	require.Contains(t, warns(t, build(func(queue []int) bool { return queue == nil })), `Assume("empty slices"`)
 }
 
 func TestScopeOfFairness(t *testing.T) {

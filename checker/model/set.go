@@ -35,7 +35,7 @@ func (s *Set[T]) Remove(item T) bool {
 func (s Set[T]) Has(item T) bool { return value.Index(&s.c, item) >= 0 }
 
 // Any reports whether is returns true for some item.
-func (s Set[T]) Any(is func(T) bool) bool { return slices.ContainsFunc(value.Searched(s.c.Items), is) }
+func (s Set[T]) Any(is func(T) bool) bool { return slices.ContainsFunc(value.Listed(s.c.Items), is) }
 
 // Union returns the items that are in either set.
 func (s Set[T]) Union(other Set[T]) Set[T] {

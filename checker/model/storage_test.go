@@ -150,6 +150,7 @@ func TestBoundsSeeSetsInOneForm(t *testing.T) {
 	type state struct{ Items model.Set[int] }
 	m := model.New("forms", state{})
 	model.Action(m, "Toggle", model.Range[int](6), func(s *state, n int) bool { return s.Items.Add(n) || s.Items.Remove(n) })
+	m.Assume("order in action Toggle", "the bound is meant to see the stored order")
 	m.Bound("decoded", func(s *state) bool {
 		return slices.IsSorted(s.Items.Slice()) && (s.Items.Len() > 0 || reflect.DeepEqual(*s, state{}))
 	})

@@ -74,6 +74,18 @@ func (m *Module) RunLive(l *Live, mutation string, opt checker.Options) (*livene
 	return res, nil
 }
 
+// RunLive checks a variant of the model itself against the properties of a live model that is based on it.
+func (m *Model) RunLive(l *Live, v Variant, opt checker.Options) (*liveness.Result, error) {
+	s, err := m.made(v)
+	if err != nil {
+		return nil, err
+	}
+	if s.live == nil {
+		return nil, fmt.Errorf("%s: %s has no predicates for liveness", l.Name, m.module.Name)
+	}
+	return s.live(l.Liveness, opt)
+}
+
 func (m *Module) live(l *Live, mutation string) (none Subject, err error) {
 	if l.New != nil {
 		return l.New(l.Set, mutation)

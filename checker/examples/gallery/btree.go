@@ -127,7 +127,6 @@ func BTree(c *model.Config) *model.Model[Tree] {
 		}
 	}
 	m := model.New("btree", Tree{Root: 1, Next: "Call"}).Strict()
-	m.Assume("sampled order", "a loop finds the least key or the only match, or its keys are sorted")
 	model.Choice(m, "Call", func(t *Tree) []Request {
 		if t.Next != "Call" {
 			return nil

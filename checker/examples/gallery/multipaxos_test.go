@@ -176,7 +176,6 @@ func multiPaxos(c *model.Config) *model.Model[replicatedLog] {
 		initial.Pending[command] = true
 	}
 	m, replicas := model.New("multipaxos", initial).Strict(), model.Range[model.Actor](logReplicas)
-	m.Assume("sampled order", "the loops only list the arguments of a Choice")
 	m.Assume("sampled symmetry", "the original specification declares it too")
 	model.Symmetric(m, replicas)
 

@@ -155,7 +155,6 @@ func nano(c *model.Config) *model.Model[lattice] {
 	wrongKey := c.Bug("wrong-key", "the genesis block is signed by another account", "Signed")
 	exhausted := func(s *lattice) bool { return s.Hashed[hashes-1].Kind != noBlock }
 	m, nodes := model.New("nano", lattice{}).Strict(), model.Range[model.Actor](nanoNodes)
-	m.Assume("sampled order", "the loop only lists the arguments of a Choice")
 
 	model.Action(m, "Genesis", nodes, func(s *lattice, self model.Actor) bool {
 		if s.Hashed[0].Kind != noBlock {

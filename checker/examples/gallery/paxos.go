@@ -37,7 +37,6 @@ func Paxos(c *model.Config) *model.Model[PaxosState] {
 		proposals = append(proposals, Vote{b, 1}, Vote{b, 2})
 	}
 	m := model.New("paxos", PaxosState{}).Strict()
-	m.Assume("sampled order", "the loops only ask whether two fitting promises exist")
 	model.Action(m, "Start", ballots, func(s *PaxosState, b uint8) bool { return s.Started.Add(b) })
 	model.Action(m, "Promise", model.Pairs(acceptors, ballots), func(s *PaxosState, p model.Pair[model.Actor, uint8]) bool {
 		a := &s.Acceptors[p.A]

@@ -172,7 +172,6 @@ func slush(*model.Config) *model.Model[slushState] {
 	type envelope = model.Envelope[slushMessage]
 	start, all := slushNode{Responder: "loop", Sampler: "colorless"}, model.Range[model.Actor](3)
 	m := model.New("slush", slushState{Nodes: [3]slushNode{start, start, start}, Client: "loop"}).Strict()
-	m.Assume("sampled order", "the loop collects two colors, which are only compared with each other")
 	a := model.NewActors(m, func(s *slushState) []slushNode { return s.Nodes[:] }, func(s *slushState) *model.Network[slushMessage] { return &s.Network })
 	over := func(s *slushState) bool {
 		return s.Network.Len() == 0 && model.Count(s.Nodes[:], func(n slushNode) bool { return n.Sampler == "done" }) == len(all)
@@ -270,7 +269,6 @@ func paxosCommit(*model.Config) *model.Model[commitState] {
 	const leader = 5
 	managers, acceptors := []model.Actor{0, 1}, []model.Actor{2, 3, 4}
 	m := model.New("paxoscommit", commitState{Network: model.Network[commitMessage]{Duplicating: true}}).Strict()
-	m.Assume("sampled order", "the loops count messages, and the votes of ballot 0 for an instance are equal")
 	m.Assume("unhandled 1b", "Phase2a reads it in the network")
 	m.Assume("unhandled 2b", "Decide reads it in the network")
 	a := model.NewActors(m, func(s *commitState) []commitNode { return s.Nodes[:] }, func(s *commitState) *model.Network[commitMessage] { return &s.Network })

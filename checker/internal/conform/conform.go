@@ -88,8 +88,7 @@ type Options struct {
 	MaxCandidates int
 	// AllowEmpty accepts a log without events, and Unordered several logs that their timestamps do not order.
 	AllowEmpty, Unordered bool
-	// Strict gives no verdict if an attribute that Ignore does not list was not compared, if a last line is torn, or if
-	// the times leave the order open.
+	// Strict gives no verdict if an attribute that Ignore does not list was not compared, or if a last line is torn.
 	Strict bool
 }
 

@@ -130,10 +130,51 @@ func (a *audit) searchAgain(r *checker.Result, sampledSymmetry bool) error {
 		}
 		r.Checks = append(r.Checks, "a second search, which uses no symmetry and keeps nil and empty slices apart, "+extent)
 	case emptied:
-		r.Checks = append(r.Checks, "empty slices are stored as nil, and the model is too large to test that it treats both alike")
+		r.Checks = append(r.Checks, "empty slices are stored as nil, and were compared with nil ones after a sample of the states")
+	}
+	if emptied && !complete {
+		a.findings.warn(a.distinguishesNil()...)
 	}
 	if sampledSymmetry && !complete {
 		a.findings.warn(sampled)
+	}
+	return nil
+}
+
+// distinguishesNil warns if a step from a sampled state leaves an empty slice, which the model then treats unlike a nil one.
+func (a *audit) distinguishesNil() []Warning {
+	const sampled, mostCompared = 1024, 4096
+	d := a.setup.d
+	decoder, merging, strict := a.setup.newWorker(), d.auditor(a.setup.drop), d.auditor(a.setup.drop)
+	strict.scratch.Strict = true
+	var scratch value.Scratch
+	stored := func(state []byte) []byte { return scratch.Append(nil, d.codec, d.Decode(state)) }
+	outcomeIn := func(w *Worker, state []byte) outcome {
+		var steps uint64
+		o := w.observe(string(state), func(s *Step) { steps += store.HashBytes(stored(s.State), uint64(s.Action)) })
+		o.steps = steps
+		return o
+	}
+	var emptied [][]byte
+	note := func(s *Step) {
+		if len(emptied) < mostCompared && len(stored(s.State)) < len(s.State) { // An empty slice has a longer encoding.
+			emptied = append(emptied, slices.Clone(s.State))
+		}
+	}
+	for _, initial := range d.initial[:min(len(d.initial), sampled)] {
+		note(&Step{State: strict.scratch.Append(nil, d.codec, initial)})
+	}
+	for _, state := range append(a.rareStates(), a.sample.list(sampled)...) {
+		strict.observe(string(decoder.plainOf(stringBytes(state))), note)
+	}
+	for _, state := range emptied {
+		if outcomeIn(strict, state) != outcomeIn(merging, stored(state)) {
+			return []Warning{{
+				Name:    "empty slices",
+				Finding: "the model treats an empty slice unlike a nil one, as which the search has stored it. The state: " + d.text(stored(state)),
+				Remedy:  "test len instead of nil, and add a bool to the state if the difference matters",
+			}}
+		}
 	}
 	return nil
 }

@@ -325,6 +325,9 @@ func (s liveSpec[W]) Fork() checker.Spec[W] { return liveSpec[W]{s.fork(), s.liv
 
 func (s liveSpec[W]) Liveness() *contract.Liveness { return s.live }
 
+// CutsFairSteps is called when a liveness run has found all states.
+func (s liveSpec[W]) CutsFairSteps() bool { return s.d.CutsFairSteps() }
+
 // ConcludeLiveness is called at the end of a liveness run.
 func (s liveSpec[W]) ConcludeLiveness(r *liveness.Result, violates func([]contract.Fairness) bool) {
 	s.d.concludeLiveness(r, violates)

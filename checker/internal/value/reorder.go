@@ -23,15 +23,29 @@ func goroutineLabels() unsafe.Pointer
 func setGoroutineLabels(unsafe.Pointer)
 
 var (
-	attached    atomic.Int32 // the size of reorderings, which is all that a loop reads outside a test
-	reorderings sync.Map     // by the labels of their goroutines
+	// hooks is all that a loop reads outside a test. It has the bit watched, and the unit attached for each of the reorderings.
+	hooks       atomic.Int32
+	reorderings sync.Map      // by the labels of their goroutines
+	sightings   atomic.Uint64 // how often a loop has cleared the bit watched
 )
+
+const watched, attached = 1, 2
+
+// LoopWatch notices loops over several items of a collection. It sees those of the whole process, so it may report one too many.
+type LoopWatch struct{ before uint64 }
+
+// WatchLoops begins a watch, which needs no end: the next loop switches it off.
+func WatchLoops() LoopWatch {
+	w := LoopWatch{sightings.Load()}
+	hooks.Or(watched)
+	return w
+}
+
+// Seen reports whether there was such a loop since the watch began.
+func (w LoopWatch) Seen() bool { return sightings.Load() != w.before }
 
 // Reordering changes the order of the loops over collections.
 type Reordering struct {
-	// SkipsSearches leaves the loops of Searched alone.
-	SkipsSearches bool
-
 	mu     sync.Mutex // A function may start goroutines, which inherit the labels.
 	round  int
 	loops  int
@@ -45,9 +59,9 @@ func (r *Reordering) Attach() (detach func()) {
 	labels := goroutineLabels()
 	r.random = rand.New(rand.NewPCG(1, 1))
 	reorderings.Store(labels, r)
-	attached.Add(1)
+	hooks.Add(attached)
 	return func() {
-		attached.Add(-1)
+		hooks.Add(-attached)
 		reorderings.Delete(labels)
 		setGoroutineLabels(before)
 	}
@@ -64,23 +78,15 @@ func (r *Reordering) SetRound(round int) (loops int) {
 
 // Listed returns the items of a collection in the order for a loop. The caller must not change them.
 func Listed[T any](items []T) []T {
-	if attached.Load() == 0 {
+	if hooks.Load() == 0 {
 		return items
 	}
-	return reordered(items, false)
-}
-
-// Searched is like Listed, for a loop that only asks whether some item fits.
-func Searched[T any](items []T) []T {
-	if attached.Load() == 0 {
-		return items
-	}
-	return reordered(items, true)
+	return reordered(items)
 }
 
 //go:noinline
-func reordered[T any](items []T, isSearch bool) []T {
-	r := reorderingOf(len(items), isSearch)
+func reordered[T any](items []T) []T {
+	r := reorderingOf(len(items))
 	if r == nil {
 		return items
 	}
@@ -90,14 +96,21 @@ func reordered[T any](items []T, isSearch bool) []T {
 }
 
 // reorderingOf returns the Reordering that applies to a loop of the calling goroutine over n items, or nil.
-func reorderingOf(n int, isSearch bool) *Reordering {
+func reorderingOf(n int) *Reordering {
+	if n < 2 {
+		return nil
+	}
+	if hooks.Load()&watched != 0 {
+		hooks.And(^watched)
+		sightings.Add(1)
+	}
 	labels := goroutineLabels()
-	if n < 2 || labels == nil {
+	if labels == nil {
 		return nil
 	}
 	found, _ := reorderings.Load(labels)
 	r, _ := found.(*Reordering)
-	if r == nil || r.round == 0 || isSearch && r.SkipsSearches {
+	if r == nil || r.round == 0 {
 		return nil
 	}
 	return r

@@ -2,8 +2,6 @@ package modeltest_test
 
 import (
 	"io"
-	"os"
-	"os/exec"
 	"strings"
 	"testing"
 
@@ -87,26 +85,17 @@ func TestLogsAccountForAttributesAndActors(t *testing.T) {
 	}
 }
 
-// go test hides the log of a passing test, so the test runs itself in a child process.
-func TestWarningsShowWithoutVerbose(t *testing.T) {
+func TestIdleKindFailsOnlyAStrictModel(t *testing.T) {
 	build := func() *model.Model[shop] {
 		m := shopModel(model.Network[string]{})
 		m.Invariant("OneArticle", func(s *shop) bool { return s.Clerks[0].Sold.Len() <= 1 })
 		return m
 	}
-	if os.Getenv("MODELTEST_CHILD") != "" {
-		modeltest.Check(t, build())
-		return
-	}
-	child := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$")
-	child.Env = append(os.Environ(), "MODELTEST_CHILD=1")
-	out, err := child.CombinedOutput()
-	require.NoError(t, err)
-	require.Contains(t, string(out), "model shop: warning: a kind of message was received, but never changed")
+	require.Regexp(t, `assumes: idle \w+: a kind of message was received, but never changed`, modeltest.Check(t, build()).String())
 	require.Contains(t, failure(t, func(t testing.TB) { modeltest.Check(t, build().Strict()) }), "1 unanswered warning")
 }
 
-func TestStrictDriveNeedsSends(t *testing.T) {
+func TestDriveNeedsSends(t *testing.T) {
 	drive := func(m *model.Model[shop]) string {
 		return failure(t, func(t testing.TB) {
 			modeltest.Drive(t, m, func(r *modeltest.Run[shop]) {
@@ -117,7 +106,7 @@ func TestStrictDriveNeedsSends(t *testing.T) {
 			})
 		})
 	}
-	require.Contains(t, drive(shopModel(model.Network[string]{}).Strict()), "use modeltest.Sends")
+	require.Contains(t, drive(shopModel(model.Network[string]{})), "use modeltest.Sends")
 	m := shopModel(model.Network[string]{}).Strict()
 	m.Assume("uncompared messages", "the implementation has no transport")
 	require.Empty(t, drive(m))

@@ -46,7 +46,9 @@ func auctionModel() *model.Model[auction] {
 func TestDriveActors(t *testing.T) {
 	drive := func(merge func(own, heard int) int) string {
 		return failure(t, func(t testing.TB) {
-			modeltest.Drive(t, auctionModel(), func(r *modeltest.Run[auction]) {
+			m := auctionModel()
+			m.Assume("uncompared messages", "the implementation has no transport")
+			modeltest.Drive(t, m, func(r *modeltest.Run[auction]) {
 				var all [2]bidder
 				r.On("Bid", func(in model.Input[bid]) { all[in.Actor] = bidder{in.Arg.Amount, true} })
 				r.On("Pass", func(a model.Actor) { all[a].Done = true })

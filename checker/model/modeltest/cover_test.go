@@ -68,7 +68,7 @@ func TestTimesMustOrderEvents(t *testing.T) {
 			}
 			text, err := modeltest.Validate(t.Context(), poolModel(), modeltest.Logs{Readers: readers, Strict: strict})
 			require.Contains(t, text, want)
-			require.Equal(t, strict && want != "", err != nil, text)
+			require.Equal(t, want != "", err != nil, text)
 		}
 	}
 }

@@ -88,10 +88,11 @@ func TestUncheckedLogs(t *testing.T) {
 		want string
 	}{
 		{modeltest.Logs{Readers: logs(acquire, release)}, modeltest.ErrNoVerdict, `log1:1 has no "time"`},
-		{modeltest.Logs{Readers: logs(acquire, release), Unordered: true}, nil, ""},
+		{modeltest.Logs{Readers: logs(acquire, release), Unordered: true}, modeltest.ErrNoVerdict, "name no actor"},
+		{modeltest.Logs{Readers: logs(acquire, release), Unordered: true, Ignore: []string{"actor"}}, nil, ""},
 		{modeltest.Logs{Readers: logs(timed, timed)}, modeltest.ErrNoVerdict, "the same time"},
 		{modeltest.Logs{Readers: logs(acquire, "")}, modeltest.ErrNoVerdict, "log2 has no events"},
-		{modeltest.Logs{Readers: logs(acquire, ""), AllowEmpty: true}, nil, ""},
+		{modeltest.Logs{Readers: logs(acquire, ""), AllowEmpty: true, Ignore: []string{"actor"}}, nil, ""},
 		{modeltest.Logs{Readers: logs(`{"msg":"Acquire","epoch":7}`)}, modeltest.ErrNoVerdict, "names a part of the state"},
 		{modeltest.Logs{Readers: logs(`{"msg":"Acquire","holder":7}`)}, modeltest.ErrNoVerdict, `misspelling of "holders"`},
 		{modeltest.Logs{Readers: logs(`{"msg":"Acquire","g":{"holders":7}}`)}, modeltest.ErrRejected, "holders = 1"},
@@ -149,5 +150,17 @@ func TestLogOracle(t *testing.T) {
 		}
 		text, err := modeltest.Validate(t.Context(), m, modeltest.Logs{Readers: logs(texts[:]...), Hidden: []string{"A0"}, Unordered: true})
 		require.Equal(t, map[bool]error{false: modeltest.ErrRejected}[fits(0, 0, events[0], events[1])], err, "seed %d: %s", seed, text)
+	}
+}
+
+func TestInvariantsApplyToAnITFTrace(t *testing.T) {
+	type state struct{ Holders int }
+	m := model.New("lock", state{})
+	m.Action("Acquire", func(s *state) bool { s.Holders++; return true })
+	m.Invariant("Exclusive", func(s *state) bool { return s.Holders <= 1 })
+	for last, want := range map[string]error{"": nil, `,{"holders":2}`: modeltest.ErrRejected} {
+		trace := `{"vars":["holders"],"states":[{"holders":0},{"holders":1}` + last + `]}`
+		text, err := modeltest.Validate(t.Context(), m, modeltest.Logs{Readers: logs(trace)})
+		require.Equal(t, want, err, text)
 	}
 }

@@ -107,7 +107,8 @@ func TestValidate(t *testing.T) {
 		{modeltest.Logs{Readers: logs(take), Hidden: []string{"Put"}, MaxCandidates: 2}, modeltest.ErrNoVerdict, "more than 2 states"},
 		{modeltest.Logs{Readers: logs(put + `{"msg":"status","size":2}`), Stutter: []string{"status"}}, modeltest.ErrRejected, "gives size = 1"},
 		{modeltest.Logs{Readers: logs(put, take)}, modeltest.ErrRejected, "merged by time"},
-		{modeltest.Logs{Readers: logs(put, take), Skew: time.Second}, nil, "accepted: 2 events"},
+		{modeltest.Logs{Readers: logs(put, take), Skew: time.Second}, modeltest.ErrNoVerdict, "within the skew"},
+		{modeltest.Logs{Readers: logs(put, take, strings.Replace(put, ":01Z", ":05Z", 1)), Skew: time.Second}, nil, "accepted: 3 events"},
 		{modeltest.Logs{Readers: logs(`{"vars":["queue"],"states":[{"queue":[]},{"queue":["a"]}]}`)}, nil, ""},
 		{modeltest.Logs{Readers: logs(`{"vars":["queue"],"states":[{"queue":[]},{"queue":["a","b"]}]}`)}, modeltest.ErrRejected, ""},
 	} {
