@@ -22,14 +22,14 @@ func TestKafkaCommands(t *testing.T) {
 		{"test quorate -until split-brian", exitUsage, "split-brain"},
 		{"play split-brain quorate", exitHolds, "no finding in"},
 		{"play split-brain quorate -fail-on split-brain", exitHolds, "FIXED: split-brain"},
-		{"play Stale-Leader-Address quorate -fail-on stale-leader-address", exitHolds, "UNKNOWN: stale-leader-address: could not tell"},
+		{"play Stale-Leader-Address quorate -fail-on stale-leader-address", exitLimit, "UNKNOWN: stale-leader-address: could not tell"},
 		{"play 1 quorate -expect absent.txt", exitUsage, "-write-expected"},
 		{"play empty-last-batch quorate", exitUsage, "does not run Kafka's controller"},
 		{"play absent.txt quorate", exitUsage, "neither a seed nor a bug"},
 		{"steer quorate", exitUsage, "at least one of the flags"},
 		{"check 4", exitUsage, "not a Kafka version"},
 		{"check 4.4 -model absent", exitUsage, "is not a model"},
-		{"check 4.4 -model one-voter", exitHolds, "ElectionSafety"},
+		{"check 4.4 -model one-voter", exitViolated, "false in Kafka"},
 		{"check 4.4 -model snapshot-parts-2-with-removes-1", exitViolated, "also violates VoterSetFromLog"},
 	} {
 		code, stdout, stderr := quorate(strings.Fields("kafka " + row.args)...)

@@ -51,7 +51,7 @@ election and bootstrap with them, and print the verdict on each safety property.
 For a known violation that these models miss, it names the script that shows it on Kafka's code.
 To search other models, pass -release to quorate check or quorate simulate.
 
-Exit codes: 0 all properties hold, 1 one is violated, 2 a wrong argument.`,
+Exit codes: 0 all properties hold, 1 one is violated or known to be false in Kafka, 2 a wrong argument.`,
 		Example: `  quorate kafka check 4.4
   quorate kafka check 4.4 -model truncation-flush -bugs=false`,
 		Args: one("kafka check: name one release, such as 4.1"),
@@ -124,7 +124,7 @@ func checkReleased(cmd *cobra.Command, version string, bugs bool, only string) e
 		if err := table.write(out, bugs); err != nil {
 			return err
 		}
-		explored, violated = explored+table.explored, violated+len(table.violatedIn)
+		explored, violated = explored+table.explored, violated+len(table.violatedIn)+table.knownFalse
 	}
 	switch {
 	case explored == 0:
@@ -158,6 +158,8 @@ type verdictTable struct {
 	states     uint64
 	violatedIn map[string][]string
 	tested     map[string]bool
+	// knownFalse counts the rows that the models miss, but that Kafka is known to violate.
+	knownFalse int
 }
 
 // replicaTable has the standing models, and a model by sets only if it is the named one.
@@ -237,6 +239,7 @@ func (t *verdictTable) write(out io.Writer, bugs bool) error {
 			fmt.Fprintf(w, "%s\tviolated in %d, such as %s\n", p.Name, len(in), strings.Join(in[:min(len(in), 2)], " and "))
 		case p.Kind == contract.Sometimes || p.Name == t.omitted:
 		case isKnown && bugs:
+			t.knownFalse++
 			fmt.Fprintf(w, "%s\tfalse in Kafka %s, which these models miss: quorate kafka play %s\n", p.Name, known.when, known.bug)
 		case bugs && slices.Contains(lostWithStaleVoters, p.Name):
 			fmt.Fprintf(w, "%s\tunknown: these models miss the stale voter set of docs/proofs/README.md\n", p.Name)

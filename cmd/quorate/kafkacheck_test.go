@@ -15,7 +15,8 @@ import (
 
 func TestKafkaCheckShowsWhatTheLastScreenSays(t *testing.T) {
 	for _, claim := range audit.KafkaBreaks {
-		_, stdout, stderr := quorate("kafka", "check", kraft.LatestRelease.String(), "-model", claim.Model)
+		code, stdout, stderr := quorate("kafka", "check", kraft.LatestRelease.String(), "-model", claim.Model)
+		assert.Equal(t, exitViolated, code, claim.Words)
 		assert.Regexp(t, `(?m)^`+claim.Property+` +(violated|false in Kafka)`, stdout, "%s: %s", claim.Words, stderr)
 	}
 	for property, known := range knownViolations {
@@ -34,7 +35,7 @@ func TestVerdictsOnReleases(t *testing.T) {
 		{"kafka check 3.7", exitUsage, "does not describe Kafka 3.7"},
 		{"check -model voters-truncated -release 3.8.1", exitUsage, "does not describe Kafka 3.8"},
 		{"simulate -model unbounded -release 9.0", exitUsage, "does not describe Kafka 9.0"},
-		{"kafka check 4.5.0-SNAPSHOT -model pair", exitHolds, "assumed to have the rules"},
+		{"kafka check 4.5.0-SNAPSHOT -model pair", exitViolated, "(?s)assumed to have the rules.*false in Kafka"},
 		{"check -model to-dynamic -release 4.0", exitUsage, "lacks the upgrade of a static quorum"},
 		{"kafka check 4.4 -model pair -bugs=false", exitHolds, "OneChange +not tested in these models"},
 		{"kafka check 4.4 -model bootstrap-format -bugs=false", exitHolds, "ActiveHasVersion +holds in these models"},

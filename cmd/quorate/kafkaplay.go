@@ -31,7 +31,8 @@ func newKafkaPlay() *cobra.Command {
 		Long: `Run one schedule on each BUILD (default: latest), and print what happened. The schedule is that of
 a known bug (quorate kafka bugs), a script file (docs/test-kafka.md), or a seed of kafka test.
 
-Exit codes: 0 nothing new, 1 a new or unexpected finding, 2 the script or the build could not be run.`,
+Exit codes: 0 nothing new, 1 a new or unexpected finding, 2 the script or the build could not be run,
+3 no verdict on a bug of -fail-on.`,
 		Example: `  quorate kafka play split-brain 4.4.0
   quorate kafka play split-brain out/patched-classes:4.4.0 -fail-on split-brain
   quorate kafka play script.txt 4.1.0 -format html -o run.html
@@ -126,6 +127,9 @@ func (p *kafkaPlay) run(cmd *cobra.Command, args []string) error {
 		printKafkaRun(text, summary, o, p.output.Details)
 		if err := p.conclude(text, summary); err != nil {
 			return err
+		}
+		if p.policy.Undecided(summary) {
+			verdict = verdict.Worse(command.Limit)
 		}
 		for i := range o.Findings {
 			if p.policy.Fails(&o.Findings[i]) {

@@ -44,7 +44,8 @@ story, a diagram and the nodes' logs are written below -out.
 For CI, -write-expected lists the known bugs that a build has, and -expect fails on any other finding.
 These two and -fail-on also play the script of each known bug.
 
-Exit codes: 0 nothing new, 1 a new or unexpected finding, 2 the build could not be run, 3 interrupted.`,
+Exit codes: 0 nothing new, 1 a new or unexpected finding, 2 the build could not be run, 3 interrupted,
+or no verdict on a bug of -fail-on.`,
 		Example: `  quorate kafka test 4.1.0
   quorate kafka test ~/src/kafka -for 10m
   quorate kafka test out/patched-classes:4.4.0 -seeds 1-1000 -expect known-bugs.txt -junit out/kafka.xml
@@ -115,7 +116,10 @@ func (t *kafkaTest) run(cmd *cobra.Command, builds []string) error {
 		if err := t.print(cmd.OutOrStdout(), summary); err != nil {
 			return err
 		}
-		if ctx.Err() != nil && verdict == command.Holds {
+		if t.policy.Undecided(summary) {
+			verdict = verdict.Worse(command.Limit)
+		}
+		if ctx.Err() != nil && verdict != command.Violated {
 			return command.Limit
 		} else if ctx.Err() != nil {
 			break

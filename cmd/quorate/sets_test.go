@@ -75,7 +75,7 @@ func TestPatternPassesOverModelsThatRefuseAnOption(t *testing.T) {
 		assert.Contains(t, stderr, "not checked: plain is searched by sets, which does not support")
 	}
 	code, _, _ := quorate("check", "-model", "single", "-model", "pla?n", "-order", "dfs")
-	assert.Equal(t, exitHolds, code)
+	assert.Equal(t, exitLimit, code)
 	code, _, _ = quorate("check", "-model", "single", "-model", "plain", "-order", "dfs")
 	assert.Equal(t, exitUsage, code, "the model was named")
 }

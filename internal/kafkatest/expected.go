@@ -54,6 +54,12 @@ func (p *Policy) Verdict(s *Summary) Verdict {
 	return v
 }
 
+// Undecided reports whether a summary leaves open that a forbidden bug is absent.
+func (p *Policy) Undecided(s *Summary) bool {
+	unknown := p.Verdict(s).Unknown
+	return slices.ContainsFunc(p.Forbidden, func(bug string) bool { return unknown[bug] != "" })
+}
+
 // ParseExpected parses a list of known bugs. Case, quotes, separators and comments after # do not matter.
 func ParseExpected(text string) (names []string, err error) {
 	lines, err := linesOf(text)
