@@ -11,6 +11,9 @@ import (
 
 // terminalWidth returns the number of columns of a terminal, or 0 if w is none.
 func terminalWidth(w io.Writer) int {
+	if wrapper, ok := w.(interface{ Unwrap() io.Writer }); ok {
+		return terminalWidth(wrapper.Unwrap())
+	}
 	f, isFile := w.(*os.File)
 	if !isFile {
 		return 0

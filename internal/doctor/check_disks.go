@@ -19,9 +19,9 @@ var _ = register(check{
 func (c *checker) disksMatch() {
 	brokers := c.brokers()
 	for _, n := range append(brokers, c.node(-1)) {
-		report := func(cause diagnosis.Cause, list []located, format string) {
+		report := func(cause diagnosis.Cause, list []located, format string) *diagnosis.Finding {
 			if len(list) == 0 {
-				return
+				return nil
 			}
 			var all []evidence
 			names := map[string]bool{}
@@ -41,6 +41,7 @@ func (c *checker) disksMatch() {
 			if filepath.IsAbs(list[0].name) {
 				f.Fill("DIR", list[0].name)
 			}
+			return f
 		}
 		if c.pasted && len(n.failedDirs) > 0 && !c.explainsFailure(n) {
 			c.fails(diagnosis.Nodes(n.id)+" has taken a log directory offline: "+n.failedDirs[0].name, n.id)
@@ -50,6 +51,10 @@ func (c *checker) disksMatch() {
 		}
 		report(diagnosis.StrayPartition, n.strays, "%s has partitions that count as stray, since its metadata does not assign them to it%s")
 		report(diagnosis.DamagedFile, n.unidentified, "%s has partitions with a damaged partition.metadata%s")
+		if f := report(diagnosis.DamagedFile, n.unlabelled, "%s has partitions without a partition.metadata, which Kafka will set aside as stray%s"); f != nil {
+			f.Advice = "Their messages are still there. Before the broker starts, copy the file from another partition or replica of that topic, " +
+				"or write the two lines `version: 0` and `topic_id: ID` into it. Do so only if the topic has not been deleted and created again since."
+		}
 		report(diagnosis.LostPartition, n.lost, "%s has lost messages of partitions for which it counts as in sync%s")
 		report(diagnosis.LostPartition, n.damaged, "%s has damaged segments, whose messages consumers cannot read%s")
 		for _, l := range n.damagedFollowers {

@@ -179,6 +179,9 @@ func (c *checker) missed(n *node) (all []evidence, since time.Time) {
 		all, since = append(all, n.expired.Evidence), n.expired.Last.Add(-slack)
 	}
 	for _, s := range c.symptoms(func(s *timeline.Symptom) bool { return s.Kind == timeline.Unreachable && s.Peer == n.id && c.lasts(s) }) {
+		if w := c.nodes[s.Node]; w != nil && w.log != nil && w.log.NeverJoined && timeline.MayDialWrongly(c.votes(w), s.Cause) {
+			continue
+		}
 		all = append(all, s.Evidence())
 		if since.IsZero() {
 			since = s.At.Add(slack)

@@ -1,7 +1,10 @@
 package doctor
 
 import (
+	"regexp"
 	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/quorate/quorate/internal/shared/diagnosis"
 )
@@ -20,7 +23,8 @@ func (c *checker) reportedCauses() {
 		if l.cause == "" || filesShowWhich {
 			continue
 		}
-		f := c.add(l.cause, nil, c.reportedBy(&l), l.evidence())
+		summary, subjects := c.reportedBy(&l)
+		f := c.add(l.cause, subjects, summary, l.evidence())
 		if l.cause == diagnosis.StatesDiffer {
 			f.Advice = diagnosis.CompareCopies
 		}
@@ -35,16 +39,42 @@ func (c *checker) reportedFailures() {
 	for _, l := range c.live {
 		if l.cause != "" {
 			c.enter(l.cause, nil)
-			c.fails(c.reportedBy(&l))
+			summary, subjects := c.reportedBy(&l)
+			c.fails(summary, subjects...)
 		}
 	}
 }
 
-// reportedBy states the diagnosis of a controller, and names it.
-func (c *cluster) reportedBy(l *Response) string {
-	problem := l.cause.Problem()
-	if l.cause == diagnosis.StatesDiffer {
-		problem = diagnosis.ReportsDifference
+// These match the voters that kraftd lists before their problem.
+var (
+	replacedVoters = regexp.MustCompile(`[Nn]ode (\d+) at \S+: its directory id is `)
+	movedVoters    = regexp.MustCompile(`[Nn]ode (\d+) at \S+: node \d+ responds at that address`)
+)
+
+// reportedBy states the diagnosis of a controller. If that is about other nodes, it names and returns those.
+func (c *cluster) reportedBy(l *Response) (summary string, subjects []int32) {
+	reporter, problem := nodeOrAddress(c.nodeAt(l.Address), l.Address), l.cause.Problem()
+	var others *regexp.Regexp
+	switch {
+	case l.cause == diagnosis.StatesDiffer:
+		return reporter + " " + diagnosis.ReportsDifference, nil
+	case l.cause == diagnosis.DirectoryID:
+		others = replacedVoters
+	case l.cause == diagnosis.AddressMoved && !strings.Contains(l.Text, "the log lists this node at "):
+		others = movedVoters
+	default:
+		return reporter + " " + problem, nil
 	}
-	return nodeOrAddress(c.nodeAt(l.Address), l.Address) + " " + problem
+	for _, m := range others.FindAllStringSubmatch(l.Text, -1) {
+		if id, err := strconv.ParseInt(m[1], 10, 32); err == nil {
+			subjects = append(subjects, int32(id))
+		}
+	}
+	switch len(subjects) {
+	case 0:
+		return reporter + " reports a voter that " + problem, nil
+	case 1:
+		return diagnosis.Nodes(subjects...) + " " + problem, subjects
+	}
+	return "each of " + diagnosis.Nodes(subjects...) + " " + problem, subjects
 }

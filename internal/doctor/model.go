@@ -82,8 +82,8 @@ type node struct {
 	fetchFailures []timeline.Condition
 	// failedDirs, strays and lost describe its log directories and their partitions.
 	failedDirs, strays, lost []located
-	// unidentified are its partitions whose topic id is damaged.
-	unidentified []located
+	// unidentified are its partitions whose topic id is damaged, and unlabelled those of the metadata that lack its file.
+	unidentified, unlabelled []located
 	// floor shows that kraftd has lost records of the metadata log, and has not yet fetched them again.
 	floor evidence
 	// damaged are the invalid segments of partitions that it leads or that have no leader, and damagedFollowers the others.

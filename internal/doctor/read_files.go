@@ -60,7 +60,7 @@ func (r *Report) readMetadata(files []bundle.File) {
 	}
 	r.Unread = append(r.Unread, m.Unread...)
 	if err := c.surveyDirectories(files); err != nil {
-		r.Unread = append(r.Unread, "the copies of the metadata log could not be compared: "+err.Error())
+		r.Unread = append(r.Unread, "the directories could not be compared: "+err.Error())
 	}
 	if c.partitions == nil && m.LeaderlessNow > 0 { // the survey cannot read compressed segments
 		c.partitions = newPartitions(m.Checked)
@@ -150,22 +150,8 @@ func (c *cluster) surveyDirectories(files []bundle.File) error {
 			c.node(id).unregistered = true
 		}
 	}
-	c.readSegments(files, s.Metadata)
-	for _, d := range s.Stray {
-		for _, name := range d.Partitions {
-			if text, err := os.ReadFile(filepath.Join(d.Dir, name, "partition.metadata")); err == nil && len(text) > 0 && !topicIDLine.Match(text) {
-				damage := evidence{File: filepath.Join(c.names[d.Dir], name, "partition.metadata"), Text: "it has no valid topic_id"}
-				c.node(d.Node).unidentified = append(c.node(d.Node).unidentified, located{name, damage})
-				continue
-			}
-			c.node(d.Node).strays = append(c.node(d.Node).strays, located{name, evidence{File: c.names[d.Dir], Text: name + " is not assigned to this broker in " + c.names[s.Source]}})
-		}
-	}
-	for _, d := range s.Missing {
-		for _, name := range d.Partitions {
-			c.node(d.Node).lost = append(c.node(d.Node).lost, located{name, evidence{File: c.names[d.Dir], Text: name + " is assigned to this directory, but is missing"}})
-		}
-	}
+	err = c.readSegments(files, s.Metadata)
+	c.addMisplaced(s)
 	for _, dir := range slices.Sorted(maps.Keys(strays)) {
 		m := strayDir.FindStringSubmatch(filepath.Base(dir))
 		owner, err := metaprops.Read(fs.OS{}, filepath.Dir(dir))
@@ -174,7 +160,7 @@ func (c *cluster) surveyDirectories(files []bundle.File) error {
 			n.strays = append(n.strays, located{m[1] + "-" + m[2], evidence{File: c.names[dir], Text: "this directory has messages of a topic that is not in the metadata"}})
 		}
 	}
-	return nil
+	return err
 }
 
 // copyAt returns the copy that was read from a path.

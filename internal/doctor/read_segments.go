@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"cmp"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"hash/crc32"
 	"io"
@@ -28,8 +29,8 @@ var (
 )
 
 // readSegments validates the segments of the partitions in the metadata, the smallest first. A broker validates none
-// after a clean shutdown, and serves a damaged batch without logging an error.
-func (c *cluster) readSegments(files []bundle.File, m *image.Image) {
+// after a clean shutdown, and serves a damaged batch without logging an error. It returns the first error from opening one.
+func (c *cluster) readSegments(files []bundle.File, m *image.Image) (unread error) {
 	files = slices.DeleteFunc(slices.Clone(files), func(f bundle.File) bool { return f.Size == 0 || !segmentName.MatchString(filepath.Base(f.Name)) })
 	slices.SortStableFunc(files, func(a, b bundle.File) int { return cmp.Compare(a.Size, b.Size) })
 	left, r := int64(maxSegmentBytes), bufio.NewReader(nil)
@@ -44,8 +45,11 @@ func (c *cluster) readSegments(files []bundle.File, m *image.Image) {
 			continue
 		}
 		in, err := os.Open(f.Path)
-		if err != nil { // a running broker may have deleted it
+		if err != nil {
 			c.unreadSegments++
+			if !errors.Is(err, os.ErrNotExist) { // a running broker may have deleted it
+				unread = cmp.Or(unread, err)
+			}
 			continue
 		}
 		r.Reset(in)
@@ -66,6 +70,7 @@ func (c *cluster) readSegments(files []bundle.File, m *image.Image) {
 			n.damagedFollowers = append(n.damagedFollowers, at)
 		}
 	}
+	return unread
 }
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)

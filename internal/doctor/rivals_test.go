@@ -49,6 +49,34 @@ func TestLeadersWithEqualVoters(t *testing.T) {
 	assert.True(t, response(11, 11).isOtherLeader(response(10, 10)))
 }
 
+// The probe may reach only one of two processes, so its answer does not refute their logs.
+func TestTwoLoggedLeadersAndOneAddress(t *testing.T) {
+	leads := func(from int) string {
+		s := scene{}
+		s.start(from, 1, "1")
+		s.at(100, 1, "INFO [QuorumController id=#] The last line")
+		return s.files()["1.log"]
+	}
+	probe := &Probe{Addresses: []string{startSoleVoter(t, loopback.Addr(t), "").addr}, Timeout: time.Minute}
+	r := examineLive(t, map[string]string{"a.log": leads(0), "b.log": leads(30)}, probe)
+	expect(t, r, "unknown", "leader")
+	assert.Contains(t, r.Summary, "has won the same epoch")
+}
+
+func TestTwoLeadersWithOtherIDs(t *testing.T) {
+	leader := func(id, epoch int32, voters ...int32) *Response {
+		q := &kmsg.DescribeQuorumResponseTopicPartition{LeaderID: id, LeaderEpoch: epoch}
+		for _, v := range voters {
+			q.CurrentVoters = append(q.CurrentVoters, replicaState{ReplicaID: v})
+		}
+		return &Response{quorum: q}
+	}
+	assert.False(t, leader(1, 1, 1, 2).leadsBeside(leader(2, 2, 1, 2)), "a successor")
+	assert.True(t, leader(1, 1, 1, 2).leadsBeside(leader(2, 1, 1, 2)), "one epoch")
+	assert.True(t, leader(1, 1, 1).leadsBeside(leader(2, 2, 1, 2, 3)))
+	assert.True(t, leader(2, 2, 1, 2, 3).leadsBeside(leader(1, 1, 1)))
+}
+
 func TestLeaderWithTwoListeners(t *testing.T) {
 	response := func(name, address string) *Response {
 		quorum := &kmsg.DescribeQuorumResponseTopicPartition{LeaderID: 1}

@@ -33,7 +33,7 @@ type replica struct {
 	segments, snapshots []file
 	// others are the node's other files by base name, such as quorum-state and meta.properties.
 	others map[string]bundle.File
-	// unread lists the segments and snapshots with an unrecognized suffix.
+	// unread lists the segments and snapshots with an unrecognized suffix, and the files that could not be opened.
 	unread []string
 
 	epochs   []epochStart

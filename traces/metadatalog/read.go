@@ -179,8 +179,11 @@ func controlType(e *records.Entry) int {
 func (f *file) verifySnapshot() error {
 	empty, open := true, false
 	for b, err := range f.batches() {
-		if err != nil {
+		if errors.Is(err, records.ErrTorn) {
 			return errors.New(strings.Replace(err.Error(), records.ErrTorn.Error(), "the snapshot is incomplete", 1))
+		}
+		if err != nil {
+			return err
 		}
 		empty = false
 		if b.Control {

@@ -63,8 +63,9 @@ type epochStart struct {
 // from l. The contents are collected only if there is another copy to compare them with.
 func (l *replica) scan(r *Report, withContents bool) {
 	damaged := func(kind, name string, err error) {
-		if errors.Is(err, os.ErrPermission) {
-			r.Unread = append(r.Unread, err.Error())
+		// A file that cannot be opened shows nothing: it may be another user's, or a running node may have deleted it.
+		if failed, ok := errors.AsType[*os.PathError](err); ok && failed.Op == "open" || errors.Is(err, os.ErrPermission) {
+			r.Unread, l.unread = append(r.Unread, err.Error()), append(l.unread, name)
 			return
 		}
 		if n := len(r.Damage); n < maxDamage || r.Damage[n-maxDamage].File != name {

@@ -23,6 +23,9 @@ func (o *Output) Write(b []byte) (int, error) {
 	return n, err
 }
 
+// Unwrap returns the writer below o.
+func (o *Output) Unwrap() io.Writer { return o.Writer }
+
 // Err returns an error if a write has failed.
 func (o *Output) Err() error {
 	if err := o.failed.Load(); err != nil {

@@ -265,7 +265,34 @@ func (c Cause) Problem() string { return table[c.rank()].problem }
 var topicName = regexp.MustCompile(`[\w.-]+-\d+\b|\b[Tt]opic(?:Name)?[ =]'?[\w.-]+|creation (?:request|failed) for (?:\w*[(\[][\w., -]+|[\w.-]+)`)
 
 // WithoutTopics removes the names of topics from a message. A valid one may be spelled like an exception or an error code.
-func WithoutTopics(message string) string { return topicName.ReplaceAllString(message, "…") }
+func WithoutTopics(message string) string {
+	var b strings.Builder
+	for {
+		from := firstTopicWord(message)
+		match := topicName.FindStringIndex(message[from:])
+		if match == nil {
+			return b.String() + message
+		}
+		b.WriteString(message[:from+match[0]])
+		b.WriteString("…")
+		message = message[from+match[1]:]
+	}
+}
+
+// firstTopicWord returns the start of the first word in which topicName can match, or the end of s. The expression
+// itself takes many times as long to pass the other words.
+func firstTopicWord(s string) int {
+	start := 0
+	for i := range len(s) {
+		switch c := s[i]; {
+		case c == '-', c == 'o' && strings.HasPrefix(s[i:], "opic"), c == 'c' && strings.HasPrefix(s[i:], "creation "):
+			return start
+		case c != '.' && c != '_' && (c < '0' || c > '9') && (c|0x20 < 'a' || c|0x20 > 'z'):
+			start = i + 1
+		}
+	}
+	return len(s)
+}
 
 // Classify returns the cause that a Kafka or kraftd message indicates, or "".
 func Classify(message string) Cause {

@@ -1,6 +1,7 @@
 package logline
 
 import (
+	"slices"
 	"strings"
 )
 
@@ -19,6 +20,10 @@ type assembler struct {
 	// then, which belong to that text if the logger still follows.
 	unclosed  bool
 	undecided []numbered
+	// open is set while the pending entry has a date and no logger, and no other line has followed it. held has the lines
+	// since then, which continue its message if one of them ends with the logger.
+	open bool
+	held []numbered
 	// last is the last date. turns is the number of times that dates decreased, minus the number of times that they
 	// increased.
 	last  int64
@@ -46,6 +51,8 @@ func (a *assembler) add(n numbered) {
 	switch rest := strings.TrimSpace(n.text); {
 	case a.unclosed:
 		a.awaitLogger(n)
+	case a.held != nil:
+		a.hold(n)
 	case a.object == nil && a.depth <= maxQuoteDepth && opensObject(rest):
 		a.object, a.size, a.indent = []numbered{n}, 0, indentOf(n.text)
 	case a.object == nil:
@@ -88,6 +95,56 @@ func (a *assembler) release() {
 	}
 }
 
+// hold takes a line that may continue the message of the pending entry. Kafka's layout prints the logger after the
+// whole message, so only the last line shows that.
+func (a *assembler) hold(n numbered) {
+	a.held = append(a.held, n)
+	l, isEntry := Find(n.text)
+	switch closing := closingLogger(n.text); {
+	case isEntry && (l.When != 0 || closing != "" && (l.Level != "" || l.Node >= 0)), len(a.held) > maxMessageLines:
+		a.releaseHeld()
+	case closing != "":
+		a.held[len(a.held)-1].text = strings.TrimSuffix(" "+strings.TrimSpace(n.text), closing)
+		a.extendMessage()
+	}
+}
+
+// closingLogger returns the logger in parentheses that ends a line, with the space before it, or "".
+func closingLogger(line string) string {
+	line = " " + strings.TrimSpace(line)
+	if at := strings.LastIndex(line, " ("); at >= 0 && strings.HasSuffix(line, ")") && anyLogger.FindString(line[at:]) == line[at:] {
+		return line[at:]
+	}
+	return ""
+}
+
+// extendMessage gives the held lines to the pending entry. They are no errors of their own, whatever they say, but they
+// may state the cause of a warning or an error.
+func (a *assembler) extendMessage() {
+	for _, n := range a.held {
+		line := strings.TrimSpace(n.text)
+		if a.pending.addSetting(n.text) || line == "" || !slices.Contains([]string{"WARN", "ERROR", "FATAL"}, a.pending.Level) {
+			continue
+		}
+		a.pending.LastLine = n.line
+		if isFrame(line) || ExceptionIn(line) != "" {
+			a.pending.continues(line)
+		} else {
+			a.pending.Text += " " + hideUnlogged(line)
+		}
+	}
+	a.held = nil
+}
+
+// releaseHeld processes the held lines one by one.
+func (a *assembler) releaseHeld() {
+	lines := a.held
+	a.held = nil
+	for _, n := range lines {
+		a.add(n)
+	}
+}
+
 // endObject processes the buffered lines as one entry. If they are a list of entries or are not JSON, it processes
 // them one by one.
 func (a *assembler) endObject() {
@@ -117,9 +174,15 @@ func (a *assembler) entry(n numbered) {
 	}
 	n.text, _ = withoutRefusedText(n.text, a.pending.QuotesClient)
 	l, ok := Find(n.text)
+	if a.open && (!ok || l.When == 0) {
+		a.open = false
+		a.hold(n)
+		return
+	}
 	if ok {
 		a.begin(&l, n.line)
 		a.unclosed = l.QuotesClient && l.Logger == "" && !anyLogger.MatchString(n.text)
+		a.open = l.Logger == "" && !a.pending.Undated && !l.QuotesClient && closingLogger(n.text) == ""
 		return
 	}
 	if a.hasPending && a.pending.addSetting(l.Text) {
@@ -176,6 +239,7 @@ const maxMessageLines, maxUnlogged = 20, 1000
 
 func (a *assembler) begin(l *Entry, at int64) {
 	a.flush()
+	a.open = false
 	l.File, l.Source, l.Line = a.file.Name, a.source, at
 	if !OfProtocol(l.Logger) { // those lines are many and long, and have no settings
 		l.Text = HideSecrets(l.Text)
@@ -207,10 +271,13 @@ func (a *assembler) flush() {
 
 // end is called at the end of the file.
 func (a *assembler) end() {
-	for a.unclosed || a.object != nil {
-		if a.unclosed {
+	for a.unclosed || a.held != nil || a.object != nil {
+		switch {
+		case a.unclosed:
 			a.release()
-		} else {
+		case a.held != nil:
+			a.releaseHeld()
+		default:
 			a.endObject()
 		}
 	}

@@ -22,20 +22,39 @@ type StackTrace struct {
 
 const maxChain = 8
 
-// javaException matches the line that begins a stack trace or one of its causes. People leave out the package.
-var javaException = regexp.MustCompile(`(?:^|[\s|"])(?:[a-z]\w*\.)+(?:[A-Z][\w$]*(?:Exception|Error|Throwable)|TerseFailure)` +
-	`(?:\$\w+)?(?:: .*|[\s│]*$)|^[A-Z]\w+Exception: .*`)
+// exceptionClass matches the class of an exception. People leave out the package, and bareClass matches the rest.
+var (
+	exceptionClass = regexp.MustCompile(`^(?:[a-z]\w*\.)+(?:[A-Z][\w$]*(?:Exception|Error|Throwable)|TerseFailure)(?:\$\w+)?$`)
+	bareClass      = regexp.MustCompile(`^[A-Z]\w+Exception$`)
+)
 
 func containsAny(s string, parts ...string) bool {
 	return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(s, part) })
 }
 
-// ExceptionIn returns the exception that a line names, or "".
+// ExceptionIn returns the exception that a line names, or "": a class that ends the line, or one with its message.
+// It looks for the words first, since one expression for the whole line is many times slower.
 func ExceptionIn(s string) string {
 	if !containsAny(s, "Exception", "Error", "TerseFailure") {
 		return ""
 	}
-	return strings.TrimLeft(javaException.FindString(s[:min(len(s), 4*Longest)]), " \t|\"")
+	s = s[:min(len(s), 4*Longest)]
+	for at, last := 0, len(strings.TrimRight(s, " \t\n\f\r│")); at < last; {
+		end := last
+		if n := strings.IndexAny(s[at:last], " \t\n\f\r|\""); n >= 0 {
+			end = at + n
+		}
+		class, hasColon := strings.CutSuffix(s[at:end], ":")
+		switch {
+		case !hasColon && end == last && exceptionClass.MatchString(class):
+			return s[at:]
+		case hasColon && strings.HasPrefix(s[end:], " ") && (exceptionClass.MatchString(class) || at == 0 && bareClass.MatchString(class)):
+			line, _, _ := strings.Cut(s[at:], "\n")
+			return line
+		}
+		at = end + 1
+	}
+	return ""
 }
 
 // isFrame reports whether a line is a frame of a stack trace, possibly after a collector's prefix.

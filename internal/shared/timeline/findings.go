@@ -126,6 +126,10 @@ func (t *Builder) gone() map[int32]int64 {
 	gone := map[int32]int64{}
 	for _, f := range t.facts {
 		if n := t.nodes[f.peer]; f.kind == Unreachable && f.ongoing && t.to > 0 && (n == nil || n.end < f.when+int64(2*time.Second)) {
+			// An idle node logs nothing, so the end of its log needs a witness.
+			if w := t.nodes[f.node]; n != nil && w != nil && w.neverJoined() && MayDialWrongly(slices.Contains(t.voters, f.node), f.cause) {
+				continue
+			}
 			if since, ok := gone[f.peer]; !ok || f.when < since {
 				gone[f.peer] = f.when
 			}
@@ -238,7 +242,10 @@ func (d *diagnoser) namedCauses() {
 		brief := s.Kind == Unreachable && s.Count < 3 && !s.At.IsZero() && d.a.roles
 		// A replica usually recovers from these by itself.
 		brief = brief || s.Cause.IsKafkaBug() && !s.Fatal && s.Count < minRepeats && d.a.roles
-		if !brief && (s.Cause != diagnosis.UnknownHost || d.a.Leader < 0 && !d.brief()) {
+		// A name that does not resolve does harm if there is no leader, or if a node has given up its start.
+		n := d.nodes[s.Node]
+		gaveUp := n != nil && n.failed && n.neverJoined()
+		if !brief && (s.Cause != diagnosis.UnknownHost || gaveUp || d.a.Leader < 0 && !d.brief()) {
 			byCause[s.Cause], explained[s.Node] = append(byCause[s.Cause], s), true
 		}
 	}
@@ -329,7 +336,11 @@ func (d *diagnoser) namedCauses() {
 			}
 		case diagnosis.OldRelease:
 			if strings.HasPrefix(s.Text, "registerBroker: ") {
-				f.Summary = diagnosis.Nodes(s.Node) + " refuses a broker that " + cause.Problem()
+				f.Blame().Summary = diagnosis.Nodes(s.Node) + " refuses a broker that " + cause.Problem()
+			}
+		case diagnosis.AddressMoved:
+			if s.Peer >= 0 { // another node responds at that voter's address
+				f.Blame(s.Peer).Summary = diagnosis.Nodes(s.Peer) + " " + cause.Problem()
 			}
 		case diagnosis.DepartedNode:
 			refusedUpgrade(f, s)

@@ -26,6 +26,9 @@ type NodeState struct {
 	// Ready reports whether the latest process finished starting, Stopped whether it was shut down on request, and
 	// Failed whether it had a fatal fault.
 	Ready, Stopped, Failed bool
+	// NeverJoined is set if the log has the start of the latest process, which has neither learned of a leader nor
+	// finished its start as a broker.
+	NeverJoined bool
 	// ReadyLine is the number of the line on which it finished starting.
 	ReadyLine int64
 	// Role, Epoch and Leader are from the node's last transition, which is on the line Transition. Role is empty if
@@ -125,6 +128,16 @@ func (n *nodeLog) restart(l *logline.Entry) {
 	s.start, s.ready, s.adrift, s.settings, s.early = l.Place(), 0, logline.Entry{}, s.early, nil
 }
 
+func (n *nodeLog) neverJoined() bool {
+	return n.state.start.File != "" && n.led < n.started && !(n.state.broker && n.state.ready > 0)
+}
+
+// MayDialWrongly reports whether a failed connection of a node that has never joined may be due to its own settings, and
+// so says nothing about the peer. A voter's addresses are usually those of its peers too, unless the name does not resolve.
+func MayDialWrongly(isVoter bool, cause diagnosis.Cause) bool {
+	return !isVoter || cause == diagnosis.UnknownHost
+}
+
 // evidenceOf returns the place of a line, with a text.
 func evidenceOf(l *logline.Entry, text string) diagnosis.Evidence {
 	e := diagnosis.Evidence{File: l.File, Line: l.Line, Text: text}
@@ -156,6 +169,7 @@ func (t *Builder) states(views map[int32]view) map[int32]*NodeState {
 		if !n.stopped && !n.failed {
 			all[id].Waits = evidenceOf(&s.waits, s.waits.Text)
 		}
+		all[id].NeverJoined = n.neverJoined()
 		all[id].Span = time.Duration(s.last.When - s.first.When)
 		if n.began && !n.ran && s.role.File != "" { // the role is that of an earlier process
 			all[id].Role = ""
