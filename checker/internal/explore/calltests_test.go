@@ -17,7 +17,7 @@ func inBothEngines(t *testing.T, mistakes map[string]func(*counters), test func(
 		for _, bySets := range []bool{false, true} {
 			t.Run(fmt.Sprint(method, ", sets ", bySets), func(t *testing.T) {
 				s := newCounters(2, 150)
-				s.info.Sets = bySets
+				s.info.Sets, s.info.AnyInFlight = bySets, bySets
 				s.step = func(_ *counter, step *contract.Step[counter, greeting]) { step.Observe = true }
 				mistake(s)
 				test(t, method, s)

@@ -302,14 +302,43 @@ func Classify(message string) Cause {
 	return causeIn(WithoutTopics(message))
 }
 
-func causeIn(message string) Cause {
-	_, requirement, _ := strings.Cut(message, "requirement failed: ") // Kafka also checks its invariants in this way
-	for _, e := range table {
-		if slices.ContainsFunc(e.messages, func(part string) bool { return strings.Contains(message, part) }) || e.cause == Configuration && setting.MatchString(requirement) {
-			return e.cause
+// indication is one of the messages of the table's entry with some rank.
+type indication struct {
+	text string
+	rank int
+}
+
+// indications holds all messages by [pairOf] their start, so that one pass over a line finds them.
+var indications = func() (index [1 << 10][]indication) {
+	for rank, e := range table {
+		for _, text := range e.messages {
+			index[pairOf(text)] = append(index[pairOf(text)], indication{text, rank})
 		}
 	}
-	return ""
+	return index
+}()
+
+// pairOf hashes the first two bytes of s.
+func pairOf(s string) int { return int(s[0]&31)<<5 | int(s[1]&31) }
+
+// causeIn returns the first cause of the table that a message indicates, or "".
+func causeIn(message string) Cause {
+	first := len(table)
+	// Kafka also checks its invariants in this way.
+	if _, requirement, found := strings.Cut(message, "requirement failed: "); found && setting.MatchString(requirement) {
+		first = Configuration.rank()
+	}
+	for rest := message; len(rest) >= 2; rest = rest[1:] {
+		for _, c := range indications[pairOf(rest)] {
+			if c.rank < first && strings.HasPrefix(rest, c.text) {
+				first = c.rank
+			}
+		}
+	}
+	if first == len(table) {
+		return ""
+	}
+	return table[first].cause
 }
 
 // Finding is a problem that is still present at the end of the evidence.

@@ -100,8 +100,11 @@ func (a *assembler) release() {
 func (a *assembler) hold(n numbered) {
 	a.held = append(a.held, n)
 	l, isEntry := Find(n.text)
-	switch closing := closingLogger(n.text); {
-	case isEntry && (l.When != 0 || closing != "" && (l.Level != "" || l.Node >= 0)), len(a.held) > maxMessageLines:
+	closing := closingLogger(n.text)
+	// An excerpt may have a whole entry without its date, unless the pending one announces more.
+	isWhole := closing != "" && (l.Level != "" || l.Node >= 0) && !strings.HasSuffix(a.pending.Text, ":")
+	switch {
+	case isEntry && (l.When != 0 || isWhole), len(a.held) > maxMessageLines:
 		a.releaseHeld()
 	case closing != "":
 		a.held[len(a.held)-1].text = strings.TrimSuffix(" "+strings.TrimSpace(n.text), closing)

@@ -90,15 +90,10 @@ var (
 
 func trimBorder(line string) string {
 	line = line[len(leftBorder.FindString(line)):]
-	if !containsAny(line, "│", "`", "**", `",`, `"}`) || endsInLogger(line) {
+	if !containsAny(line, "│", "`", "**", `",`, `"}`) || closingLogger(line) != "" {
 		return line
 	}
 	return rightBorder.ReplaceAllString(line, "")
-}
-
-func endsInLogger(line string) bool {
-	last := line[max(0, strings.LastIndex(line, " (")):]
-	return last != "" && anyLogger.FindString(last) == last
 }
 
 // decode removes the markup and the escapes of a line. The result may have several lines.
