@@ -31,7 +31,7 @@ func BenchmarkFind(b *testing.B) {
 		b.Run(c.name, func(b *testing.B) {
 			var states int64
 			for b.Loop() {
-				spec, opt := checker.Interned(kraft.NewSystem(m, kraft.Variant{})), checker.Options{Workers: 1}
+				spec, opt := checker.Interned(kraft.NewSystem(m, kraft.Variant{})), checker.Options{Workers: 1, MaxDistinct: 5_000_000}
 				search := func() (*checker.Result, error) { return ask.Find(spec, c.query, opt) }
 				if c.query == "" {
 					search = func() (*checker.Result, error) { return checker.Run(spec, opt) }
