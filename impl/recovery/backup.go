@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/quorumstate"
+	"github.com/quorate/quorate/impl/snapshot"
 )
 
 // backupFile marks a log directory as a backup.
@@ -24,7 +25,7 @@ const (
 // Backup copies a node's log to out, which must be new or empty, and verifies the copy. The node may be running.
 // The copy is a state that the node's log had at some moment. It holds every record that the node had written when
 // Backup was called, unless the leader has since replaced that record. Restore it with [Apply]; do not start a node
-// on it directly.
+// on it directly. The backup of an embedded node begins at its latest snapshot.
 func Backup(cfg node.Config, out string) (Copy, error) {
 	fsys := cfg.System().FS
 	if names, err := (fs.ReadView{FS: fsys}).List(out); len(names) > 0 {
@@ -52,11 +53,21 @@ func Backup(cfg node.Config, out string) (Copy, error) {
 // copyReplica writes a backup, and returns any damage in the source. Damage is an error unless tolerate is set and
 // intact data covers it.
 func copyReplica(fsys fs.FS, cfg node.Config, out directory, tolerate bool) ([]string, error) {
-	r, err := readReplica(fsys, cfg.Dir, cfg.Log)
+	r, err := openReplica(fsys, cfg.Dir, cfg.Log)
 	if err != nil {
 		return nil, err
 	}
 	defer r.close()
+	if cfg.Embedded && !tolerate { // older batches matter only if the latest snapshot is damaged
+		latest, _, err := snapshot.Latest(fs.ReadView{FS: fsys}, r.logDir)
+		if err != nil {
+			return nil, err
+		}
+		r.listsFrom = latest.End
+	}
+	if err := r.scan(); err != nil {
+		return nil, err
+	}
 	link([]*replica{r})
 	h := r.history
 	if len(r.damage) > 0 && !tolerate || !r.isComplete() {

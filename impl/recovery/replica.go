@@ -45,6 +45,8 @@ type replica struct {
 	committed    int64
 	knowsEnd     bool
 
+	// listsFrom is the offset below which scan verifies batches without listing them, which would take memory for each.
+	listsFrom int64
 	intact
 	// cutOff has the intact data that repairs have taken out of the log.
 	cutOff  []*replica

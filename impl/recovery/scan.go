@@ -114,7 +114,9 @@ func (r *replica) readSegment(name string, next int64) error {
 				r.damaged("%s: bytes %d to %d, which held offsets %d to %d, are damaged", name, good, at, next, b.base)
 			}
 			b.segment, b.at = seg, at
-			r.add(b)
+			if b.end > r.listsFrom {
+				r.add(b)
+			}
 			next, good, r.segmentsEnd = b.end, at+int64(b.size), b.end
 		}
 		in.Discard(step)
