@@ -56,7 +56,7 @@ type Session string
 
 // NewSession opens a session for [Node.ApplyOnce].
 func (n *Node) NewSession(ctx context.Context) (Session, error) {
-	id, err := n.openSession(ctx)
+	id, err := n.openSession(ctx, rand.Uint64())
 	if err != nil {
 		return "", err
 	}
@@ -91,8 +91,7 @@ func (n *Node) ApplyOnce(ctx context.Context, s Session, seq uint64, command []b
 
 // openSession appends the record that opens a session. Its offset is unique in this cluster, and the nonce tells it from a session
 // at the same offset of another.
-func (n *Node) openSession(ctx context.Context) (session.ID, error) {
-	nonce := rand.Uint64()
+func (n *Node) openSession(ctx context.Context, nonce uint64) (session.ID, error) {
 	offset, err := n.doForOffset(ctx, message{kind: kindOpen, body: binary.BigEndian.AppendUint64(nil, nonce)})
 	return session.ID{Offset: offset, Nonce: nonce}, err
 }

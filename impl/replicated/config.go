@@ -30,8 +30,8 @@ type Config struct {
 	// Addr is the host:port at which the other nodes reach this one. Listen is where the node listens, if
 	// that differs.
 	Addr, Listen string
-	// Machine must be empty: the node rebuilds its state from Dir. A [DiskMachine] instead resumes from its
-	// own storage, which must be empty only if Dir is new.
+	// Machine must be empty, or be that of a closed node of this process: the node rebuilds its state from Dir. A
+	// [DiskMachine] instead resumes from its own storage, which must be empty only if Dir is new.
 	Machine StateMachine
 
 	// Bootstrap creates a cluster with this node as its only voter. It is ignored after the first start. On an
@@ -61,7 +61,7 @@ type Config struct {
 	// DisableRepair makes a node refuse or report damaged files, instead of repairing them from its own and the other
 	// nodes' copies.
 	DisableRepair bool
-	// TLS, if not nil, secures the connections between the nodes.
+	// TLS, if not nil, secures the connections between the nodes. Unless SuperUsers is set, its ClientAuth must be.
 	TLS *node.TLS
 	// SuperUsers lists the principals of the nodes' certificates, such as "User:CN=node1". If it is nil, every
 	// client that TLS accepts can write and change the members.

@@ -10,12 +10,12 @@ import "io"
 //     ConcurrentMachine also overlap with commands, and with Result.
 //   - Each command is applied to the state once, in the order of the log. After a Restore, the commands that follow its snapshot
 //     are applied, even if the machine has seen them before. So a command must have no effect outside the state.
-//   - Snapshot is called when the log has grown, for [Node.Snapshot], and before a repair. If a node executes commands during
-//     [Open], as it does to join, it first takes a snapshot of the empty machine. A failed Open restores that. A DiskMachine has
-//     its own rules.
+//   - Snapshot is called when the log has grown, for [Node.Snapshot], and before a repair. A node that does not begin with a
+//     snapshot also takes one before its first command. A failed [Open] restores that first state, and so does a later node of the
+//     same process that replays a log on the same machine. A DiskMachine has its own rules.
 //   - Each function that Snapshot returns is called exactly once, so it can release a view or a transaction. If the node cannot
 //     store the snapshot, the function gets a writer that fails.
-//   - Restore is called during Open, and when the node is so far behind that it gets the leader's snapshot.
+//   - Restore is called when a node starts, and when the node is so far behind that it gets the leader's snapshot.
 //   - Once [Node.Close] has returned nil, nothing of the machine runs, and the node calls nothing by itself. Only a later
 //     [Node.QueryStale] calls Query again.
 //

@@ -237,7 +237,7 @@ func TestMachineThatKeepsCommandsIsRefused(t *testing.T) {
 	}
 }
 
-func TestRestartTakesNoSnapshot(t *testing.T) {
+func TestOnlyAStartWithoutASnapshotTakesOne(t *testing.T) {
 	var snapshots atomic.Int32
 	counting := withMachines(func(int) replicated.StateMachine {
 		return new(faulty).on("Snapshot", func() error { snapshots.Add(1); return nil })
@@ -245,6 +245,14 @@ func TestRestartTakesNoSnapshot(t *testing.T) {
 	onDamageable(t, 3, counting, func(c *damageable) {
 		c.add(1, 10)
 		c.close(2)
+		require.NoError(t, c.open(time.Minute, 2))
+		c.requireCurrent(2)
+		require.EqualValues(t, 4, snapshots.Load(), "one for each start")
+
+		require.NoError(t, c.nodes[2].Snapshot(c.within(time.Minute)))
+		c.add(1, 1)
+		c.close(2)
+		snapshots.Store(0)
 		require.NoError(t, c.open(time.Minute, 2))
 		c.requireCurrent(2)
 		require.Zero(t, snapshots.Load())

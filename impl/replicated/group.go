@@ -202,7 +202,7 @@ func (q *groups) beginOpening() *Future {
 	q.opening = opening
 	go func() {
 		defer opening.complete()
-		id, err := q.n.openSession(context.Background()) // it ends when the node stops
+		id, err := q.n.openOwnSession()
 		q.mu.Lock()
 		defer q.mu.Unlock()
 		q.opening, opening.err = nil, err

@@ -227,7 +227,7 @@ func TestSnapshotDistances(t *testing.T) {
 				must(n.Apply(testContext(t), []byte(strings.Repeat("0", size)+"1")))
 			}
 			require.NoError(t, n.Close())
-			return m.taken
+			return m.taken[1:] // the first is of the empty machine
 		}
 		first := run(0)
 		same := 0

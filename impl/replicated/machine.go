@@ -17,7 +17,9 @@ func (m machine) Apply(b node.Batch) error {
 	if mayLackRecords := m.n.local.lostBelow.Load() > m.n.appliedTo; mayLackRecords {
 		m.n.local.noteRefill(m.n.node.State())
 	}
-	m.n.rollback.before(b, m.n.machine)
+	if err := m.n.rollback.before(b, m.n.machine); err != nil {
+		return err
+	}
 	return m.metered(func() error { return m.each(b, m.n.machine.Apply) })
 }
 
@@ -133,4 +135,5 @@ func (n *Node) untilStopped(r node.SnapshotReader) func(yield func([]byte) error
 func (m machine) LeaderChange(node.Leadership) {
 	<-m.n.started
 	m.n.observeLeader()
+	m.n.rollback.capture(m.n.machine)
 }

@@ -45,7 +45,7 @@ func (n *Node) changeVoters(ctx context.Context, k kind, c change) error {
 
 // join makes this node a voter once it has caught up, and then removes the file that would make the next Open try again.
 func (n *Node) join(ctx context.Context) error {
-	if err := n.catchUp(ctx); err != nil {
+	if err := n.barrier(ctx); err != nil {
 		return fmt.Errorf("catch up with the cluster: %w", err)
 	}
 	if err := n.changeVoters(ctx, kindAdd, change{ID: n.cfg.ID, Directory: n.cfg.Directory, Addr: n.cfg.Advertised}); err != nil {

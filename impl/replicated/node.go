@@ -104,8 +104,11 @@ type Node struct {
 	checkpoints       checkpoints
 	lacksResultsBelow atomic.Int64 // see resultsFromFile; 0 without it
 
-	// What Open needs until it has succeeded.
-	source   source // of a restore
+	// What tells this run's sessions from those of earlier runs (earlierruns.go).
+	run           uint32
+	hasOwnSession atomic.Bool
+
+	source   source // of a restore, until Open has succeeded
 	rollback *rollback
 
 	// What Status and errors report.

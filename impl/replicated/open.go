@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"path"
 	"time"
 
@@ -64,7 +65,6 @@ func open(ctx context.Context, cfg Config) (*Node, error) {
 	if err != nil {
 		return nil, errors.Join(err, n.abortOpen())
 	}
-	n.rollback.forget()
 	return n, nil
 }
 
@@ -73,6 +73,7 @@ func newNode(cfg *Config) (*Node, error) {
 	n := &Node{
 		cfg:      cfg.node(),
 		observer: cfg.Observer,
+		run:      rand.Uint32(),
 		started:  make(chan struct{}),
 		done:     make(chan struct{}),
 		machine:  session.New(cfg.Machine),
@@ -179,19 +180,14 @@ func (n *Node) awaitReady(ctx context.Context, cfg *Config, found directory) err
 	return nil // a restart needs no other node
 }
 
-// catchUp waits until the machine has executed the cluster's commands, for Open.
-func (n *Node) catchUp(ctx context.Context) error {
-	n.rollback.admitCommands() // the first command would otherwise wait for Open
-	return n.barrier(ctx)
-}
-
-// catchUpOnce is catchUp for an observer, until that has succeeded once in its directory. Later starts need no leader.
+// catchUpOnce waits until an observer has executed the cluster's commands, unless its directory has seen that before. Later
+// starts need no leader.
 func (n *Node) catchUpOnce(ctx context.Context) error {
 	fsys, name := fileSystem(&n.cfg), path.Join(n.cfg.Dir, joiningFile)
 	if text, err := fs.ReadFile(fsys, name); err == nil && string(text) != neverCaughtUp {
 		return nil
 	}
-	if err := n.catchUp(ctx); err != nil {
+	if err := n.barrier(ctx); err != nil {
 		return err
 	}
 	return fs.WriteFile(fsys, name, nil)

@@ -99,6 +99,9 @@ func (p *program) prepareFirst(ctx context.Context, d *directory) (err error) {
 	}
 	n.source = d.restoring
 	if d.isNew {
+		if createsCluster := !d.joining && p.cfg.Restore == ""; createsCluster {
+			n.rollback.keepState()
+		}
 		if n.source, err = p.cfg.create(ctx, n.cfg, *d, n.machine.Index()); err != nil {
 			return err
 		}

@@ -1,13 +1,18 @@
 package replicated_test
 
 import (
+	"errors"
+	"path"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/replicated"
+	"github.com/quorate/quorate/impl/snapshot"
 )
 
 func TestNoRollbackOutlivesOpen(t *testing.T) {
@@ -91,5 +96,91 @@ func TestCloseReportsALatePanic(t *testing.T) {
 		require.ErrorContains(t, n.Close(), "may still be running")
 		time.Sleep(time.Minute)
 		require.ErrorContains(t, n.Close(), "its state is invalid")
+	})
+}
+
+// wrapper is a machine that is passed by value.
+type wrapper struct {
+	*counter
+	name string
+}
+
+func TestUsedMachineRunsNoCommandTwice(t *testing.T) {
+	for name, m := range map[string]replicated.StateMachine{"pointer": new(counter), "struct": wrapper{new(counter), "a"}} {
+		t.Run(name, func(t *testing.T) {
+			onDamageable(t, 1, withMachines(func(int) replicated.StateMachine { return m }), func(c *damageable) {
+				for range 3 {
+					c.add(1, 5)
+					c.close(1)
+					require.NoError(t, c.open(time.Minute, 1))
+					c.requireCurrent(1)
+				}
+			})
+		})
+	}
+}
+
+func TestUsedMachineWithoutAFirstStateIsRefused(t *testing.T) {
+	m := new(faulty).on("Snapshot", func() error { return errors.New("no snapshots") })
+	onDamageable(t, 1, withMachines(func(int) replicated.StateMachine { return m }), func(c *damageable) {
+		c.add(1, 5)
+		c.close(1)
+		err := c.open(time.Minute, 1)
+		if err == nil { // Open need not wait for the replay
+			<-c.nodes[1].Done()
+			err = c.nodes[1].Err()
+		}
+		require.ErrorContains(t, err, "an earlier node has used Config.Machine")
+		require.EqualValues(t, 5, m.sum)
+	})
+}
+
+// verbose is a counter with large results.
+type verbose struct{ counter }
+
+const verboseResult = 100_000
+
+func (v *verbose) Apply(command []byte) []byte {
+	v.counter.Apply(command)
+	return make([]byte, verboseResult)
+}
+
+func TestRestartsLeaveNoResults(t *testing.T) {
+	onDamageable(t, 1, withMachines(func(int) replicated.StateMachine { return new(verbose) }), func(c *damageable) {
+		for range 10 {
+			c.close(1)
+			require.NoError(t, c.open(time.Minute, 1))
+			c.add(1, 1)
+			time.Sleep(time.Second)
+		}
+		require.NoError(t, c.nodes[1].Snapshot(c.within(time.Minute)))
+		latest, _, err := snapshot.Latest(c.disk(1), dataLogDir)
+		require.NoError(t, err)
+		content := must(fs.ReadFile(c.disk(1), path.Join(dataLogDir, latest.FileName())))
+		require.InDelta(t, verboseResult, len(content), verboseResult/2, "only the last run's result is kept")
+	})
+}
+
+func TestBackupBeginsAtTheLatestSnapshot(t *testing.T) {
+	keepLog := func(c *damageable) {
+		c.tune = func(cfg *replicated.Config) {
+			tune := cfg.Tune
+			cfg.Tune = func(n *node.Config) { tune(n); n.Retention = snapshot.Retention{} }
+		}
+	}
+	onDamageable(t, 1, keepLog, func(c *damageable) {
+		c.add(1, 20)
+		require.NoError(t, c.nodes[1].Snapshot(c.within(time.Minute)))
+		c.add(1, 2)
+		require.NoError(t, c.nodes[1].Backup(c.within(time.Minute), "/backup"))
+		const firstSegment = "00000000000000000000.log"
+		require.Contains(t, must(c.disk(1).List(dataLogDir)), firstSegment)
+		require.NotContains(t, must(c.disk(1).List("/backup/"+path.Base(dataLogDir))), firstSegment)
+
+		c.close(1)
+		cfg := c.config(1)
+		cfg.Dir, cfg.Restore, cfg.Bootstrap, cfg.Join = "/restored", "/backup", false, nil
+		c.nodes[1] = must(replicated.Open(c.within(time.Minute), cfg))
+		c.requireCurrent(1)
 	})
 }

@@ -2,9 +2,10 @@ package replicated
 
 import (
 	"bytes"
+	"cmp"
+	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -12,20 +13,19 @@ import (
 	"github.com/quorate/quorate/impl/replicated/internal/session"
 )
 
-// rollback returns a machine in memory to its first state after a failed Open. The next Open would otherwise apply the log to
-// a machine that already has it. That Open cannot resume where this one has ended, since the user may empty the machine between them.
+// rollback returns a machine in memory to its first state, so that no log is applied to a machine that already has it. That is
+// due after a failed Open, and when a later node of this process replays a log on the same machine. That node cannot resume where
+// this one has ended, since the user may empty the machine between them.
 //
 // Nothing is saved for a DiskMachine, which resumes from its index, or for a machine that loads a snapshot before its first
 // command, as it will again.
 type rollback struct {
 	user StateMachine
-	// admitted is closed when Open has succeeded, or waits for commands to be executed.
-	admitted      chan struct{}
-	admitCommands func()
-	hasOpened     atomic.Bool
-	// isSettled belongs to the machine's goroutine. It is set when the first state has been saved, or is not needed.
-	isSettled bool
-	first     atomic.Pointer[savedState]
+	// earlier is the first state, if the machine may hold what an earlier node has left. Otherwise captured is, once there is one.
+	// isSettled is set when the machine is about to leave that state. Once the replica runs, they belong to the machine's goroutine.
+	earlier, captured *savedState
+	isSettled         bool
+	first             atomic.Pointer[savedState]
 }
 
 // savedState is a snapshot, or the reason why there is none.
@@ -34,36 +34,49 @@ type savedState struct {
 	err      error
 }
 
-// openPatience is how long the first command waits for Open to return. A restart then needs no snapshot.
-const openPatience = 100 * time.Millisecond
-
 func newRollback(user StateMachine) *rollback {
-	_, onDisk := user.(DiskMachine)
-	r := &rollback{user: user, admitted: make(chan struct{}), isSettled: onDisk}
-	r.admitCommands = sync.OnceFunc(func() { close(r.admitted) })
-	return r
+	if _, onDisk := user.(DiskMachine); onDisk {
+		return &rollback{user: user, isSettled: true}
+	}
+	return &rollback{user: user, earlier: firstStateOf(user)}
+}
+
+// keepState makes the machine's present state its first one. It is for a node that creates a cluster, and may import that state.
+func (r *rollback) keepState() { r.earlier = nil }
+
+// capture takes the snapshot of the first state, if that is still due. It is first called when the node learns of a leader,
+// since a later snapshot might have to wait for a long query.
+func (r *rollback) capture(machine *session.Machine) {
+	if !r.isSettled && r.earlier == nil && r.captured == nil {
+		r.captured = captureFirst(machine)
+	}
 }
 
 // noteLoad precedes each load of a snapshot.
-func (r *rollback) noteLoad() { r.isSettled = true }
-
-// before precedes each batch. It saves the state if that has the first command, and Open may still fail.
-func (r *rollback) before(b node.Batch, machine *session.Machine) {
-	if r.isSettled || !slices.ContainsFunc(b.Records, hasUserCommand) {
-		return
+func (r *rollback) noteLoad() {
+	if !r.isSettled && r.earlier == nil {
+		noteUsed(r.user, cmp.Or(r.captured, &savedState{err: errors.New("that node began with a snapshot of the cluster instead")}))
 	}
 	r.isSettled = true
-	select {
-	case <-r.admitted:
-	case <-time.After(openPatience):
+}
+
+// before precedes each batch. It returns a used machine to its first state, or saves that state before the first command.
+func (r *rollback) before(b node.Batch, machine *session.Machine) error {
+	switch {
+	case r.isSettled:
+	case r.earlier != nil:
+		r.isSettled = true
+		r.first.Store(r.earlier)
+		if err := machine.Replace(r.restore); err != nil {
+			return fmt.Errorf("an earlier node has used Config.Machine, so use a new one: %w", err)
+		}
+	case slices.ContainsFunc(b.Records, hasUserCommand):
+		r.capture(machine)
+		r.isSettled = true
+		r.first.Store(r.captured)
+		noteUsed(r.user, r.captured)
 	}
-	if r.hasOpened.Load() {
-		return
-	}
-	r.first.Store(captureFirst(machine))
-	if r.hasOpened.Load() { // forget may have run meanwhile
-		r.first.Store(nil)
-	}
+	return nil
 }
 
 // captureFirst tries a few times. A machine without snapshots may still join, so it then gives up.
@@ -71,25 +84,40 @@ func captureFirst(machine *session.Machine) *savedState {
 	var err error
 	for _, pause := range []time.Duration{0, 10 * time.Millisecond, 100 * time.Millisecond} {
 		time.Sleep(pause)
-		var snapshot bytes.Buffer
-		if err = session.Recovering(func() error { return machine.WriteState(&snapshot) }); err == nil {
-			return &savedState{snapshot: snapshot.Bytes()}
+		var state firstState
+		err = session.Recovering(func() error { return machine.WriteState(&state) })
+		if state.isTooLarge {
+			return &savedState{err: errLargeFirstState}
+		} else if err == nil {
+			return &savedState{snapshot: state.bytes}
 		}
 	}
 	return &savedState{err: err}
+}
+
+// maxFirstState keeps a node from holding a second copy of imported data for as long as its machine lives.
+const maxFirstState = 16 << 20
+
+var errLargeFirstState = fmt.Errorf("it exceeds %d MiB", maxFirstState>>20)
+
+// firstState collects a snapshot of up to maxFirstState bytes.
+type firstState struct {
+	bytes      []byte
+	isTooLarge bool
+}
+
+func (s *firstState) Write(p []byte) (int, error) {
+	if s.isTooLarge = s.isTooLarge || len(s.bytes)+len(p) > maxFirstState; s.isTooLarge {
+		return 0, errLargeFirstState
+	}
+	s.bytes = append(s.bytes, p...)
+	return len(p), nil
 }
 
 // hasUserCommand is false for the records that open a session, and for [node.Config].NoOp.
 func hasUserCommand(r node.Record) bool {
 	h, _, isCommand := session.ParseCommand(r.Value)
 	return isCommand && h.ID != session.ID{}
-}
-
-// forget follows a successful Open.
-func (r *rollback) forget() {
-	r.hasOpened.Store(true)
-	r.first.Store(nil)
-	r.admitCommands()
 }
 
 // isNeeded reports whether the machine may have left its first state.

@@ -186,7 +186,7 @@ func (s *stream) send(b *streamBatch) error {
 		for unopened == nil && slices.ContainsFunc(b.entries, (*entry).needsResponse) {
 			if !s.isOpen {
 				// The commands behind this batch need the session too, so its callers' deadlines must not end the opening.
-				s.unlocked(func() { s.session, unopened = s.n.openSession(context.Background()) })
+				s.unlocked(func() { s.session, unopened = s.n.openOwnSession() })
 				s.isOpen = unopened == nil
 			} else if !s.attempt(b) {
 				return false

@@ -313,6 +313,18 @@ func (m *Machine) result(h Header, offset int64) ([]byte, Outcome) {
 	return bytes.Clone(result[1:]), Outcome(result[0])
 }
 
+// SessionsWithResults returns the sessions that keep a result.
+func (m *Machine) SessionsWithResults() (ids []ID) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for e := m.byUse.Front(); e != nil; e = e.Next() {
+		if s := e.Value.(*session); len(s.results.all()) > 0 {
+			ids = append(ids, s.id)
+		}
+	}
+	return ids
+}
+
 // Executed counts the commands that Apply has executed. It must not overlap with Apply.
 func (m *Machine) Executed() int { return m.executed }
 

@@ -231,3 +231,11 @@ func (m *Machine) WriteState(w io.Writer) error {
 	}
 	return write(w)
 }
+
+// Replace calls a function that replaces the state of the wrapped machine, while no query runs. The sessions stay.
+func (m *Machine) Replace(restore func() error) error {
+	defer m.exclude(inRestore)()
+	err := restore()
+	m.broken.Store(err != nil)
+	return err
+}

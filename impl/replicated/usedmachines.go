@@ -1,0 +1,83 @@
+package replicated
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"sync"
+	"weak"
+)
+
+// usedMachines has the first state of each machine in memory that a node of this process has changed. It keeps no machine alive.
+var usedMachines struct {
+	sync.Mutex
+	all []usedMachine
+}
+
+type usedMachine struct {
+	id    machineID
+	first *savedState
+}
+
+// machineID identifies a machine by the memory that it refers to. A struct may share that memory with other machines, so its
+// other fields count too.
+type machineID struct {
+	kind   reflect.Type
+	memory []weak.Pointer[byte]
+	fields string
+}
+
+func idOf(user StateMachine) machineID {
+	id := machineID{kind: reflect.TypeOf(user)}
+	id.add(reflect.ValueOf(user))
+	return id
+}
+
+func (id *machineID) add(v reflect.Value) {
+	switch v.Kind() {
+	case reflect.Pointer, reflect.Map, reflect.Chan, reflect.Slice:
+		if refersToState(v) {
+			id.memory = append(id.memory, weak.Make((*byte)(v.UnsafePointer())))
+		}
+	case reflect.Interface:
+		id.add(v.Elem())
+	case reflect.Struct:
+		for i := range v.NumField() {
+			id.add(v.Field(i))
+		}
+	default:
+		id.fields += fmt.Sprintln(v)
+	}
+}
+
+// is reports whether two ids are of one machine. Nothing identifies a machine that refers to no memory.
+func (id machineID) is(other machineID) bool {
+	return len(id.memory) > 0 && id.kind == other.kind && id.fields == other.fields && slices.Equal(id.memory, other.memory)
+}
+
+// isGone reports whether nobody can pass the machine to Open again.
+func (id machineID) isGone() bool {
+	return len(id.memory) == 0 || slices.ContainsFunc(id.memory, func(p weak.Pointer[byte]) bool { return p.Value() == nil })
+}
+
+// firstStateOf returns the first state of a machine that has been used, and otherwise nil.
+func firstStateOf(user StateMachine) *savedState {
+	id := idOf(user)
+	usedMachines.Lock()
+	defer usedMachines.Unlock()
+	for _, m := range usedMachines.all {
+		if m.id.is(id) {
+			return m.first
+		}
+	}
+	return nil
+}
+
+// noteUsed precedes the first change of a machine.
+func noteUsed(user StateMachine, first *savedState) {
+	id := idOf(user)
+	usedMachines.Lock()
+	defer usedMachines.Unlock()
+	usedMachines.all = slices.DeleteFunc(usedMachines.all, func(m usedMachine) bool { return m.id.is(id) || m.id.isGone() })
+	usedMachines.all = append(usedMachines.all, usedMachine{id, first})
+}
