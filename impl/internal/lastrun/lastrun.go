@@ -202,7 +202,14 @@ func (r *Run) LacksRecoveryPoint(end int64) bool {
 		return false
 	}
 	election, _, _ := quorumstate.Decode(r.Election)
-	return r.ours || end == 0 && election.Epoch > 0
+	return r.ours || election.Epoch > 0 && (end == 0 || r.lacksSegments())
+}
+
+// lacksSegments reports whether a directory has lost its segments. Kafka creates one before it stores an epoch. Only a
+// recovery leaves a log without any, and that writes the incarnation.
+func (r *Run) lacksSegments() bool {
+	hasSegment := slices.ContainsFunc(r.LogNames, func(name string) bool { return path.Ext(name) == ".log" })
+	return !hasSegment && !slices.Contains(r.Names, IncarnationFile)
 }
 
 // CheckEnd returns a [*log.CorruptError] if a log that opens with the given tail may have been longer. A torn write above

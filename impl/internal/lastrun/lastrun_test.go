@@ -23,3 +23,18 @@ func TestLostSecondCopyMayHideARepair(t *testing.T) {
 		require.Equal(t, want, last.Repaired)
 	}
 }
+
+// Kafka creates a segment before it stores an epoch, so a directory with a snapshot, an epoch and no segment is not simply Kafka's.
+func TestEpochWithoutASegmentIsALoss(t *testing.T) {
+	d := fs.NewDouble()
+	require.NoError(t, fs.MkdirAll(d, "d/"+LogDir))
+	require.NoError(t, fs.WriteFile(d, "d/"+LogDir+"/quorum-state", elections(t)[0]))
+	lacksRecoveryPoint := func() bool {
+		last, err := Read(d, "d")
+		require.NoError(t, err)
+		return last.LacksRecoveryPoint(10)
+	}
+	require.True(t, lacksRecoveryPoint())
+	require.NoError(t, fs.WriteFile(d, "d/"+LogDir+"/00000000000000000010.log", nil))
+	require.False(t, lacksRecoveryPoint())
+}
