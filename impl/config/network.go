@@ -181,6 +181,17 @@ func (c *Config) advertisedByDefault(l Listener) Listener {
 	return l
 }
 
+// advertiseAt replaces the address of the quorum's listener, if that names no host, by the node's entry in
+// controller.quorum.voters. Kafka does so since KAFKA-20380.
+func (c *Config) advertiseAt(addr string) {
+	for i, l := range c.Advertised {
+		host, _, _ := net.SplitHostPort(l.Addr) // it was parsed before
+		if isQuorums := slices.Index(c.ControllerListeners, l.Name) == 0; isQuorums && !Reachable(host) {
+			c.Advertised[i].Addr = addr
+		}
+	}
+}
+
 func (r *reader) voters(c *Config) {
 	const key, bootstrap = "controller.quorum.voters", "controller.quorum.bootstrap.servers"
 	for _, item := range r.list(bootstrap) {
@@ -208,7 +219,10 @@ func (r *reader) voters(c *Config) {
 				r.refuseInKraftd(key, "voter %d is given twice", v.ID)
 			}
 		}
-		self = self || v.ID == c.NodeID
+		if v.ID == c.NodeID {
+			self = true
+			c.advertiseAt(v.Addr)
+		}
 		c.Voters = append(c.Voters, v)
 	}
 	if err := CheckAddresses(c.Voters); err != nil {

@@ -132,8 +132,9 @@ func (d *discovery) registration(incarnation [16]byte) kmsg.Request {
 
 // endpoint returns the advertised address of a listener.
 func (d *discovery) endpoint(l config.Listener) (host string, port uint16) {
-	host, p, _ := net.SplitHostPort(d.o.reached(l.Addr)) // checked
-	if e, ok := d.node.Endpoint(d.o.node.ID, l.Name); ok && l.Name != d.o.node.ListenerName {
+	host, p, _ := net.SplitHostPort(d.o.reached(l.Addr))                   // checked
+	isSettled := l.Name == d.o.node.ListenerName && config.Reachable(host) // otherwise the node may know a better address
+	if e, ok := d.node.Endpoint(d.o.node.ID, l.Name); ok && !isSettled {
 		return e.Host, e.Port
 	} else if p == "0" {
 		_, p, _ = net.SplitHostPort(d.node.Addr().String())
