@@ -49,9 +49,18 @@ func startAPIServer(t *testing.T, mode string) apiServer {
 // kubelet, so no pod runs.
 func TestChartOnAPIServer(t *testing.T) {
 	t.Log(run(t, "helm", "lint", "--strict", "chart", "--set", secured))
+	for values, refusal := range map[string]string{
+		"open=false": "listener CONTROLLER would let any pod",
+		"tls.secretName=s,tls.clientAuth=requested":               "listener CONTROLLER would let any pod",
+		"sasl.secretName=s,sasl.mechanisms={PLAIN,SCRAM-SHA-512}": "every SCRAM user",
+	} {
+		out, err := exec.Command("helm", "template", "q", "chart", "--set", "clusterId=x,"+values).CombinedOutput()
+		require.Error(t, err, values)
+		require.Contains(t, string(out), refusal)
+	}
 	startAPIServer(t, "warn")
 
-	for _, args := range [][]string{{"--set", "clusterId=x,antiAffinity=preferred"}, {"--set", secured + ",tls.passwordKey=password,trace.secretName=key", "--is-upgrade"}} {
+	for _, args := range [][]string{{"--set", "clusterId=x,open=true,antiAffinity=preferred"}, {"--set", secured + ",tls.passwordKey=password,trace.secretName=key", "--is-upgrade"}} {
 		manifest := write(t, t.TempDir(), "manifest.yaml", run(t, "helm", append([]string{"template", "q", "chart"}, args...)...))
 		t.Log(run(t, "kubectl", "apply", "--dry-run=server", "--validate=strict", "--warnings-as-errors", "-f", manifest))
 	}
@@ -80,7 +89,7 @@ func TestChartOnAPIServer(t *testing.T) {
 
 	// The pods of a second release exist only as objects, whose readiness the test sets.
 	run(t, "kubectl", "create", "serviceaccount", "default")
-	run(t, "helm", "install", "r", "chart", "--set", "clusterId=x")
+	run(t, "helm", "install", "r", "chart", "--set", "clusterId=x,open=true")
 	for id := range 3 {
 		run(t, "kubectl", "run", fmt.Sprint("r-kraftd-", id), "--image=none")
 	}

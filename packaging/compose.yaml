@@ -1,6 +1,7 @@
 # Three kraftd controllers and three Kafka brokers. Clients connect to localhost:19092.
 #
 #   CGO_ENABLED=0 make build
+#   echo CLUSTER_ID=$(bin/kraftd random-uuid) > packaging/.env            # once for each cluster
 #   FORMAT=bootstrap docker compose -f packaging/compose.yaml up --wait   # creates the cluster
 #   docker compose -f packaging/compose.yaml up --wait                    # switches creation off
 #
@@ -8,11 +9,10 @@
 # all lack their volumes would create a second, empty cluster.
 #
 # The quorum is static, so a controller on a new volume votes at once. docs/containers.md has the steps to replace one.
-# Unless this is only a trial, replace CLUSTER_ID below by the output of `kraftd random-uuid` before the first start.
 name: kraftd
 
 x-cluster: &cluster
-  CLUSTER_ID: 4L6g3nShT-eMCtK--X86sw
+  CLUSTER_ID: ${CLUSTER_ID:?set it to the output of kraftd random-uuid, and keep it}
   KAFKA_CONTROLLER_QUORUM_VOTERS: 1@controller-1:9093,2@controller-2:9093,3@controller-3:9093
   KAFKA_CONTROLLER_LISTENER_NAMES: CONTROLLER
   KAFKA_LOG_DIRS: /var/lib/kafka/data

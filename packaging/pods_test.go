@@ -32,7 +32,7 @@ import (
 
 const (
 	clusterID = "4L6g3nShT-eMCtK--X86sw"
-	podValues = "clusterId=" + clusterID + ",releaseVersion=4.0,antiAffinity=preferred,image.repository=local/kraftd,image.pullPolicy=Never"
+	podValues = "clusterId=" + clusterID + ",open=true,releaseVersion=4.0,antiAffinity=preferred,image.repository=local/kraftd,image.pullPolicy=Never"
 )
 
 // release is the chart on real pods. Its operations follow docs/containers.md, and wait for nothing but Ready.

@@ -40,7 +40,7 @@ func TestDefaults(t *testing.T) {
 		RetentionBytes: 100 * 1024 * 1024, RetentionAge: 7 * 24 * time.Hour,
 		SnapshotBytes: 20 * 1024 * 1024, SnapshotInterval: time.Hour, MaxIdle: 500 * time.Millisecond,
 	}, c.Log)
-	assert.Equal(t, SSL{ClientAuth: "none"}, c.SSL)
+	assert.Equal(t, SSL{ClientAuth: "none", ClientAuthIsDefault: true}, c.SSL)
 	assert.Equal(t, Quorate{Repair: true, CheckInterval: 10 * time.Second}, c.Quorate)
 	assert.True(t, c.IsSet("node.id"))
 	assert.False(t, c.IsSet("metadata.log.dir"))
@@ -335,10 +335,10 @@ func TestLoadClient(t *testing.T) {
 	}
 	c, err := load("")
 	require.NoError(t, err)
-	require.Equal(t, &Client{Protocol: Plaintext, SSL: SSL{ClientAuth: "none"}}, c)
+	require.Equal(t, &Client{Protocol: Plaintext, SSL: SSL{ClientAuth: "none", ClientAuthIsDefault: true}}, c)
 	c, err = load("security.protocol=ssl\nssl.keystore.type=PEM\nssl.keystore.key=k\nssl.keystore.certificate.chain=c\nssl.truststore.type=PEM\nssl.truststore.certificates=a\nclient.id=x\n")
 	require.NoError(t, err)
-	require.Equal(t, &Client{Protocol: TLS, SSL: SSL{Key: "k", Chain: "c", Authorities: "a", ClientAuth: "none"}}, c)
+	require.Equal(t, &Client{Protocol: TLS, SSL: SSL{Key: "k", Chain: "c", Authorities: "a", ClientAuth: "none", ClientAuthIsDefault: true}}, c)
 	for content, want := range map[string]string{
 		"security.protocol=SASL_SSL": file + ": sasl.mechanism: GSSAPI (Kerberos, Kafka's default) is not supported",
 		"ssl.truststore.type=BCFKS":  file + ":1: ssl.truststore.type=BCFKS: want JKS",
@@ -357,4 +357,24 @@ func TestSuperUserTypes(t *testing.T) {
 	require.Equal(t, []string{"User:ANONYMOUS", "Group:admins"}, c.SuperUsers)
 	_, err = Parse("f", []byte(with("super.users=User:ANONYMOUS;user:admin")))
 	require.ErrorContains(t, err, "is not User:name")
+}
+
+// A static voter on all addresses advertises the address at which the other voters reach it.
+func TestStaticVoterAdvertisesItsEntry(t *testing.T) {
+	for settings, want := range map[string]string{
+		"listeners=C://0.0.0.0:1": "n1:9",
+		"listeners=C://:1":        "n1:9",
+		"listeners=C://own:1":     "own:1",
+		"listeners=C://0.0.0.0:1\nadvertised.listeners=C://a:2": "a:2",
+	} {
+		c, err := Parse("f", []byte(`
+node.id=1
+process.roles=controller
+log.dirs=/data
+controller.quorum.voters=2@n2:9,1@n1:9
+controller.listener.names=C
+`+settings))
+		require.NoError(t, err)
+		assert.Equal(t, []Listener{{"C", Plaintext, want}}, c.Advertised, settings)
+	}
 }

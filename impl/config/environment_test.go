@@ -41,7 +41,7 @@ func TestMountedFiles(t *testing.T) {
 	require.NoError(t, err)
 	require.Empty(t, c.Warnings)
 	require.EqualValues(t, 2, c.NodeID)
-	require.Equal(t, SSL{Keystore: filepath.Join(secretsDir, "node.jks"), KeystorePassword: "secret", Authorities: "a\nb\\", ClientAuth: "none"}, c.SSL)
+	require.Equal(t, SSL{Keystore: filepath.Join(secretsDir, "node.jks"), KeystorePassword: "secret", Authorities: "a\nb\\", ClientAuth: "none", ClientAuthIsDefault: true}, c.SSL)
 
 	_, err = Parse("node.env", []byte("KAFKA_NODE_ID=1\nKAFKA_PROCESS_ROLES=controller\n"))
 	require.ErrorContains(t, err, "node.env: contains environment variables such as KAFKA_NODE_ID")

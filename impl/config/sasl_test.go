@@ -89,5 +89,5 @@ func TestJAASFile(t *testing.T) {
 	require.Equal(t, sasl.Login{Mechanism: "SCRAM-SHA-512", Username: "u", Password: "p"}, client.Login)
 	client, err = LoadClient(write("node.properties", with(saslListener)))
 	require.NoError(t, err)
-	require.Equal(t, &Client{Protocol: SASLPlaintext, SSL: SSL{ClientAuth: "none"}, Login: sasl.Login{Mechanism: "PLAIN", Username: "node", Password: "secret"}}, client)
+	require.Equal(t, &Client{Protocol: SASLPlaintext, SSL: SSL{ClientAuth: "none", ClientAuthIsDefault: true}, Login: sasl.Login{Mechanism: "PLAIN", Username: "node", Password: "secret"}}, client)
 }

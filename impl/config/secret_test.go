@@ -32,7 +32,7 @@ func TestSecretsAreNotPrinted(t *testing.T) {
 		if err == nil {
 			said = strings.Join(c.Warnings, "\n")
 		}
-		require.True(t, said == "" && c.SSL != SSL{ClientAuth: "none"} || strings.Contains(said, "f:"), "neither used nor reported: %s", lines)
+		require.True(t, said == "" && c.SSL != SSL{ClientAuth: "none", ClientAuthIsDefault: true} || strings.Contains(said, "f:"), "neither used nor reported: %s", lines)
 		require.NotContains(t, said, secret[:3], lines)
 
 		file := filepath.Join(t.TempDir(), "client.properties")

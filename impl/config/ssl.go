@@ -17,8 +17,9 @@ type SSL struct {
 	// Truststore (ssl.truststore.location) is a PEM, PKCS12 or JKS file with the trusted authorities.
 	// Alternatively, Authorities (ssl.truststore.certificates) holds them as PEM text.
 	Truststore, Authorities string
-	// ClientAuth is ssl.client.auth: none, requested or required.
-	ClientAuth string
+	// ClientAuth is ssl.client.auth: none, requested or required. ClientAuthIsDefault is set if the key is missing.
+	ClientAuth          string
+	ClientAuthIsDefault bool
 	// AnyHost is set if ssl.endpoint.identification.algorithm is empty, which disables the host name check.
 	AnyHost bool
 	// The passwords are ssl.keystore.password, ssl.key.password and ssl.truststore.password.
@@ -44,9 +45,13 @@ func (s SSL) Replace(t *ssl.TLS, commit bool) error {
 }
 
 func (s SSL) config() ssl.Config {
+	var chosen ssl.ClientAuth
+	if !s.ClientAuthIsDefault {
+		chosen = clientAuth[s.ClientAuth]
+	}
 	return ssl.Config{
 		Keystore: s.Keystore, Key: s.Key, Chain: s.Chain, Truststore: s.Truststore, Authorities: s.Authorities,
-		ClientAuth: clientAuth[s.ClientAuth], AnyHost: s.AnyHost,
+		ClientAuth: chosen, AnyHost: s.AnyHost,
 		KeystorePassword: s.KeystorePassword, KeyPassword: s.KeyPassword, TruststorePassword: s.TruststorePassword,
 		Protocols: s.Protocols, CipherSuites: s.CipherSuites, PrincipalRules: s.PrincipalRules,
 	}
@@ -59,7 +64,7 @@ func (r *reader) ssl(prefix string) SSL {
 	s := SSL{
 		Keystore: text("ssl.keystore.location"), Key: text("ssl.keystore.key"), Chain: text("ssl.keystore.certificate.chain"),
 		Truststore: text("ssl.truststore.location"), Authorities: text("ssl.truststore.certificates"),
-		ClientAuth:       strings.ToLower(r.text(at("ssl.client.auth"), "none")),
+		ClientAuth: strings.ToLower(r.text(at("ssl.client.auth"), "none")), ClientAuthIsDefault: text("ssl.client.auth") == "",
 		KeystorePassword: text("ssl.keystore.password"), KeyPassword: text("ssl.key.password"), TruststorePassword: text("ssl.truststore.password"),
 		Protocols: text("ssl.enabled.protocols"), CipherSuites: text("ssl.cipher.suites"),
 		AllowNewName: r.boolean(at("ssl.allow.dn.changes")), AllowFewerHosts: r.boolean(at("ssl.allow.san.changes")),

@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/quorate/quorate/impl/config"
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/driver"
 	"github.com/quorate/quorate/impl/metadata"
+	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/snapshot"
 	"github.com/quorate/quorate/impl/ssl"
@@ -53,15 +53,17 @@ func (o *options) use(c *config.Config) error {
 	if c.Quorate.Format == "" && c.File == config.Environment {
 		o.formatMode = config.FormatAuto
 	}
-	if o.formatMode != config.FormatNever || c.File == config.Environment {
-		o.node.ClusterID = config.ClusterID(o.host().Environ()) // a formatted directory must have this id
+	// A formatted directory must have this id. Other software sets CLUSTER_ID too, so a node that has a file of settings and
+	// never formats ignores a value that no tool of Kafka would have generated.
+	id := config.ClusterID(o.host().Environ())
+	if o.formatMode != config.FormatNever || c.File == config.Environment || isGeneratedID(id) {
+		o.node.ClusterID = id
 	}
 	o.node.Repair, o.node.CheckEvery = c.Quorate.Repair, c.Quorate.CheckInterval
 	o.node.ShortageTimeout = node.DefaultShortageTimeout
 	static := !o.useBootstrap(c)
-	// If the listener has no host, prefer the node's address in controller.quorum.voters to a guessed host name.
-	if addr := advertised(c, listener.Name); c.Controller && (!c.IsVoter() || !strings.HasPrefix(addr, ":")) {
-		o.node.Advertised = o.reached(addr)
+	if c.Controller {
+		o.node.Advertised = o.reached(advertised(c, listener.Name))
 	}
 	if c.GrowSnapshotGap {
 		o.node.SpreadSnapshots, o.node.ScaleSnapshots, o.node.MaxSnapshotDelay = true, true, 30*time.Second
@@ -144,6 +146,8 @@ func Check(c *config.Config) (refusals []error, warnings []string) {
 	var o options
 	if err := o.use(c); err != nil {
 		refusals = append(refusals, err)
+	} else if err := o.node.CheckAccess(); err != nil {
+		refusals = append(refusals, err)
 	} else if err := o.node.CheckDisk(); err != nil {
 		return []error{o.advise(err)}, o.warnings
 	}
@@ -160,6 +164,12 @@ func retention(c *config.Config) snapshot.Retention {
 		r.MaxBytes = 1 // a configured 0 keeps the minimum, but 0 here would select the default
 	}
 	return r
+}
+
+// isGeneratedID reports whether a text has the form of the ids of random-uuid, which directory ids share.
+func isGeneratedID(text string) bool {
+	_, err := metaprops.ParseDirectoryID(text)
+	return err == nil
 }
 
 func ticks(d time.Duration) core.Ticks { return core.Ticks(d.Milliseconds()) }

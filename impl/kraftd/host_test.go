@@ -44,3 +44,14 @@ func TestAdvertisedBesideVoters(t *testing.T) {
 	require.NotEmpty(t, o.node.Voters)
 	require.Equal(t, "n1:9094", o.node.Advertised)
 }
+
+// A node that never formats compares CLUSTER_ID too, unless other software must have set it.
+func TestClusterIDBesideAFile(t *testing.T) {
+	file, _ := setup(t, "")
+	for id, want := range map[string]string{"4L6g3nShT-eMCtK--X86sw": "4L6g3nShT-eMCtK--X86sw", "prod-eu-1": ""} {
+		t.Setenv("CLUSTER_ID", id)
+		o, err := parse("-config", file)
+		require.NoError(t, err)
+		require.Equal(t, want, o.node.ClusterID)
+	}
+}

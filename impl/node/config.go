@@ -268,7 +268,7 @@ func (c *Config) check() error {
 	if err := config.CheckAddresses(voters); err != nil {
 		return fmt.Errorf("node: %w", err)
 	}
-	return nil
+	return c.CheckAccess()
 }
 
 func (v Voter) endpoint() (wire.Endpoint, error) {

@@ -30,7 +30,8 @@ type Config struct {
 	// operating system's authorities are trusted.
 	Truststore  string
 	Authorities string
-	// ClientAuth selects whether clients need a certificate (ssl.client.auth).
+	// ClientAuth selects whether clients need a certificate (ssl.client.auth). A node without super users or SASL
+	// does not start unless it is set.
 	ClientAuth ClientAuth
 	// AnyHost disables the host name check of servers' certificates (an empty
 	// ssl.endpoint.identification.algorithm).
@@ -48,9 +49,9 @@ type Config struct {
 // ClientAuth selects whether clients need a certificate.
 type ClientAuth uint8
 
-// These are the values of ssl.client.auth.
+// These are the values of ssl.client.auth. In a handshake, the zero value acts as ClientAuthNone.
 const (
-	ClientAuthNone ClientAuth = iota
+	ClientAuthNone ClientAuth = iota + 1
 	ClientAuthRequested
 	ClientAuthRequired
 )
@@ -195,6 +196,16 @@ func in(file string) string {
 
 var clientAuth = [...]tls.ClientAuthType{
 	ClientAuthNone: tls.NoClientCert, ClientAuthRequested: tls.VerifyClientCertIfGiven, ClientAuthRequired: tls.RequireAndVerifyClientCert,
+}
+
+// CheckClientAuth refuses a server for which nobody has chosen whether clients need a certificate. It is for servers that
+// have no other access control.
+func (t *TLS) CheckClientAuth(server string) error {
+	if t.cfg.ClientAuth != 0 {
+		return nil
+	}
+	return fmt.Errorf("%s has TLS, but would give full access to clients without a certificate: "+
+		"set ssl.client.auth (in Go, ClientAuth) to required, or to none to allow that", server)
 }
 
 // RequiresClientCertificate reports whether a listener refuses clients without a certificate.

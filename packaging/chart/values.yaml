@@ -24,6 +24,10 @@ config: {}
 # More environment variables, as in a container's spec. Use them for settings that come from secrets.
 env: []
 
+# Allows a listener that serves clients without a certificate or a login. Any pod that reaches it can then read and
+# change the metadata, so restrict it with a network policy.
+open: false
+
 tls:
   # A secret with a certificate for *.NAME.NAMESPACE.svc.CLUSTER_DOMAIN. If empty, TLS is off.
   secretName: ""
@@ -38,7 +42,7 @@ sasl:
   # A secret with a JAAS file, whose section KafkaServer has a PlainLoginModule. If empty, SASL is off.
   secretName: ""
   key: jaas.conf
-  # Controllers use PLAIN with each other. Brokers and tools may also use SCRAM.
+  # Controllers use PLAIN with each other. Brokers and tools may also use SCRAM, which needs super.users in config.
   mechanisms: [PLAIN]
 
 trace:

@@ -112,6 +112,10 @@ func New(cfg *node.Config, p Program, dirs ...string) *Supervisor {
 
 // Start starts the first node, and then supervises it. ctx limits only the call. After an error, the supervisor is done.
 func (s *Supervisor) Start(ctx context.Context) error {
+	if err := s.cfg.CheckAccess(); err != nil { // the listeners also serve while no replica runs
+		s.finish(err)
+		return err
+	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(s.closing, cancel)()

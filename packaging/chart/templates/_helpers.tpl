@@ -45,6 +45,25 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{ (include "kraftd.listeners" . | fromJsonArray | first).port }}
 {{- end }}
 
+{{/* Refuses a listener that gives strangers the metadata, unless the user has asked for that. */}}
+{{- define "kraftd.checkAccess" -}}
+{{- $hasSuperUsers := get .Values.config "super.users" }}
+{{- $listeners := include "kraftd.listeners" . | fromJsonArray }}
+{{- $hasPlain := false }}
+{{- $hasSASL := false }}
+{{- range $listeners }}
+{{- $hasPlain = or $hasPlain (eq .protocol "PLAINTEXT") }}
+{{- $hasSASL = or $hasSASL (hasPrefix "SASL" .protocol) }}
+{{- $admitsAnonymous := or (eq .protocol "PLAINTEXT") (and (eq .protocol "SSL") (ne $.Values.tls.clientAuth "required")) }}
+{{- if and $admitsAnonymous (not $.Values.open) }}
+{{- fail (printf "listener %s would let any pod read and change the metadata: set tls.secretName with tls.clientAuth=required, or sasl.secretName, or open=true to allow that" .name) }}
+{{- end }}
+{{- end }}
+{{- if and $hasSASL (not $hasPlain) (not $hasSuperUsers) (contains "SCRAM" (join "," .Values.sasl.mechanisms)) }}
+{{- fail "every SCRAM user of the cluster could read and change the metadata: set super.users, authorizer.class.name and allow.everyone.if.no.acl.found in config (docs/security.md#sasl)" }}
+{{- end }}
+{{- end }}
+
 {{/* The variables that are part of each pod, as a map. */}}
 {{- define "kraftd.settings" -}}
 {{- $keys := dict

@@ -1,5 +1,6 @@
 {{/* The pod template of the controllers. */}}
 {{- define "kraftd.podTemplate" -}}
+{{- include "kraftd.checkAccess" . -}}
 metadata:
   labels: {{- include "kraftd.selector" . | nindent 4 }}
   annotations:

@@ -121,6 +121,11 @@ func (c *command) serve(ctx context.Context, f *runFlags) error {
 	if len(f.superUsers) > 0 && f.tls == nil {
 		return usageError{errors.New("--super-user needs --tls: clients are identified by their certificates")}
 	}
+	if len(f.superUsers) == 0 && f.tls != nil {
+		if err := f.tls.CheckClientAuth("the registry"); err != nil {
+			return usageError{err}
+		}
+	}
 	store, err := c.store(ctx, f.objects)
 	if err != nil {
 		return err

@@ -86,6 +86,14 @@ func TestTLS(t *testing.T) {
 	require.Contains(t, do(t, 0, "checkpoint", "list", "--tls", keysOf(t, a, "admin"), "--url", "https://"+addrs[3]), "CHECKPOINT")
 }
 
+func TestTLSNeedsAChoiceOfClients(t *testing.T) {
+	file := keysOf(t, tlstest.NewAuthority(t, "us"), "1")
+	text, err := os.ReadFile(file)
+	require.NoError(t, err)
+	require.NoError(t, os.WriteFile(file, []byte(strings.ReplaceAll(string(text), "ssl.client.auth=required", "")), 0o600))
+	require.Contains(t, do(t, 2, "run", "--dir", t.TempDir(), "--tls", file), "full access to clients without a certificate")
+}
+
 // The registry authenticates to brokers.
 func TestSASL(t *testing.T) {
 	c, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.EnableSASL(), kfake.Superuser("SCRAM-SHA-256", "registry", "secret"))

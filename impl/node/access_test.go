@@ -1,0 +1,48 @@
+package node
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/impl/node/loopback"
+	"github.com/quorate/quorate/impl/sasl"
+	"github.com/quorate/quorate/internal/shared/tlstest"
+)
+
+func TestNoNodeStartsSecuredButOpen(t *testing.T) {
+	authority := tlstest.NewAuthority(t, "authority")
+	key, chain := authority.Issue("node", "127.0.0.1")
+	with := func(auth ClientAuth) *TLS {
+		keys, err := NewTLS(TLSConfig{Key: key, Chain: chain, Authorities: authority.PEM, ClientAuth: auth})
+		require.NoError(t, err)
+		return keys
+	}
+	unset, required := with(0), with(ClientAuthRequired)
+	plain := &sasl.Server{Mechanisms: []string{sasl.Plain}}
+	scram := &sasl.Server{Mechanisms: []string{sasl.Plain, "SCRAM-SHA-512"}}
+	const anonymous, everyUser = "clients without a certificate", "every SCRAM user"
+	for name, c := range map[string]struct {
+		Config
+		refusal string
+	}{
+		"TLS alone":                {Config{TLS: unset}, anonymous},
+		"a further listener":       {Config{TLS: required, Listeners: []Listener{{Name: "B", TLS: unset}}}, "listener B has TLS"},
+		"SCRAM":                    {Config{TLS: required, SASL: scram}, everyUser},
+		"certificates":             {Config{TLS: required}, ""},
+		"open on purpose":          {Config{TLS: with(ClientAuthNone)}, ""},
+		"listed users":             {Config{TLS: unset, SASL: plain}, ""},
+		"super users":              {Config{SASL: scram, SuperUsers: []string{"User:a"}}, ""},
+		"on the way from no login": {Config{Listeners: []Listener{{Name: "B", SASL: scram}}}, ""},
+	} {
+		c.Listen = loopback.Addr(t)
+		if c.refusal == "" {
+			assert.NoError(t, c.CheckAccess(), name)
+			continue
+		}
+		c.Dir, c.Voters = t.TempDir(), []Voter{{Addr: c.Listen}}
+		_, err := Start(c.Config)
+		assert.ErrorContains(t, err, c.refusal, name)
+	}
+}
