@@ -147,6 +147,9 @@ type Config struct {
 	MaxFetchBytes     int32 // MaxBytes of outgoing Fetch requests; default 8 MiB
 	MaxSnapshotBytes  int32 // size limit of requested and served snapshot chunks; default 8 MiB
 
+	// AsksAllAtStart lets a running voter with a longer log win against a majority that has just started (failover_start.go).
+	AsksAllAtStart bool
+
 	// Seed seeds the random timeouts. Each replica and incarnation should use a different seed.
 	Seed uint64
 	// Trace enables OpEvent effects.

@@ -13,7 +13,8 @@ package core
 // Otherwise a candidate could crash, lose the records that it advertised, restart as a candidate in the same epoch,
 // and receive the same vote again.
 func (r *Replica) sendVoteRequests() {
-	if r.nominee.backingOff || tally(r.nominee.votes) != undecided || !r.log.settled() {
+	wantsAnswers := tally(r.nominee.votes) == undecided || r.now < r.awaitsAllUntil()
+	if r.nominee.backingOff || !wantsAnswers || !r.log.settled() {
 		return
 	}
 	for i, v := range r.nominee.votes {

@@ -2,7 +2,7 @@ package core
 
 // These rules shorten the time without a leader. A voter "stands" when it begins a pre-vote. The times are those of the
 // default election timeout, and scale with it. Each rule names its function. Most are in this file, failover_rivals.go (11 to
-// 16), failover_retries.go (9, 17 and 18) and firstfetch.go (19 to 21).
+// 16), failover_retries.go (9, 17 and 18), firstfetch.go (19 to 21) and failover_start.go (24 and 25).
 //
 // A follower loses its leader before the fetch timeout, and then grants pre-votes:
 //
@@ -51,6 +51,12 @@ package core
 //
 //  23. For its turn, a voter replaces the 10 ms by four of its own flushes if the last two took longer, up to 100 ms (turn).
 //     In rule 16, a voter whose own pre-vote the rival has rejected keeps the 10 ms.
+//
+// A majority that starts on older copies of its disks should not outvote a running voter. So until a voter has had a leader:
+//
+//  24. It waits half a second for all answers to its pre-vote, unless their requests have failed (awaitsAllUntil).
+//  25. It gives way once, for a second and its turn, to a voter that rejects it (mustGiveWayAtStart).
+//  26. Rule 16 applies also if it has restarted as a follower or as a resigned leader (standInstead).
 //
 // For example, with default timeouts, leader 3 is killed when only voter 2 has its last record:
 //

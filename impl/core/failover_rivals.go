@@ -66,9 +66,9 @@ func (r *Replica) turnLeavesTimeForRival() bool {
 func (r *Replica) standInstead(rival int) {
 	mayStillVote := r.role == Unattached && r.voted.ID == NoReplica
 	switch {
-	case r.role == Follower && r.suspicion.active:
+	case r.role == Follower && (r.suspicion.active || r.isStarting): // the latter is rule 26
 		r.standAt(min(r.follow.deadline, r.now+r.turn()))
-	case mayStillVote:
+	case mayStillVote, r.role == Resigned && r.isStarting:
 		r.standAt(min(r.electionDeadline, r.now+r.turn()))
 	case r.wasRejectedBy(rival): // rule 23: it has waited for the leader already, so a slow disk is no reason to wait longer
 		r.standAt(min(r.electionDeadline, r.now+r.turnWithStep(0)))

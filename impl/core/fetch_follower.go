@@ -189,7 +189,7 @@ func (r *Replica) learnHighWatermark(hw Offset) {
 
 // leaderResponded notes that the leader works. The follower rejects pre-votes until its fetch timer expires.
 func (r *Replica) leaderResponded() {
-	r.follow.fetched = true
+	r.follow.fetched, r.isStarting = true, false
 	r.suspicion = suspicion{}
 	r.restartFetchTimer()
 }

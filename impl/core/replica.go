@@ -64,6 +64,7 @@ type Replica struct {
 
 	// What only decides when this replica stands for election (failover.go).
 	suspicion    suspicion
+	isStarting   bool  // it is one of more than two voters, and has had no leader and not given way since its start
 	earlyRetries int   // at most maxRetries
 	lostQuorum   bool  // its leadership has ended for lack of fetches, and it has not seen a leader with a majority since
 	persistedAt  Ticks // the time of the latest step with an OpPersist

@@ -25,7 +25,8 @@ func New(cfg Config, disk DiskState, now Ticks, out *Effects) (*Replica, error) 
 		recording: noRecording, directory: cfg.Directory.String(),
 	}
 	r.loadLog(&disk)
-	r.loadVoters(&disk) // after loadLog, since a replica with a floor is no voter
+	r.loadVoters(&disk)                                    // after loadLog, since a replica with a floor is no voter
+	r.isStarting = cfg.AsksAllAtStart && len(r.voters) > 2 // of two voters, each is in every majority
 	r.restart(disk)
 	r.poll()
 	return r, nil

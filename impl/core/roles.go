@@ -181,9 +181,13 @@ func (r *Replica) abandonPreVote() {
 
 // losePreVote ends a pre-vote that was rejected or has timed out. An early retry keeps its time (failover rule 17).
 func (r *Replica) losePreVote() {
-	if r.nominee.retriesEarly {
+	switch {
+	case r.mustGiveWayAtStart():
+		r.isStarting = false
+		r.standAt(r.now + r.cfg.ElectionTimeout + r.turn())
+	case r.nominee.retriesEarly:
 		r.standAt(max(r.electionDeadline, r.now+1))
-	} else {
+	default:
 		r.abandonPreVote()
 	}
 }
@@ -231,7 +235,7 @@ func (r *Replica) becomeLeader() {
 	// A leader never votes in its epoch, and is Resigned in it after a restart.
 	r.role, r.leader, r.voted = Leader, r.cfg.ID, NoKey
 	r.hw = UnknownOffset // unknown until a record of this epoch is committed
-	r.earlyRetries = 0
+	r.earlyRetries, r.isStarting = 0, false
 	r.lead.start(r)
 	r.suspicion = suspicion{}
 	r.resetConnections()

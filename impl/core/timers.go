@@ -64,7 +64,7 @@ func (r *Replica) stand() {
 
 // expireProspective ends a pre-vote that is decided or has timed out, and reports whether it did.
 func (r *Replica) expireProspective() bool {
-	switch result := tally(r.nominee.votes); {
+	switch result := r.preVoteOutcome(); {
 	case result == won && r.now < min(r.awaitsLeaderUntil(), r.electionDeadline): // failover rule 7
 		return false
 	case result == won, r.nominee.oldPeer:
@@ -132,8 +132,10 @@ func (r *Replica) nextWake() Ticks {
 			wake = min(wake, p.backoff)
 		}
 	}
-	if until := r.awaitsLeaderUntil(); until > r.now {
-		wake = min(wake, until)
+	for _, until := range [...]Ticks{r.awaitsLeaderUntil(), r.awaitsAllUntil()} {
+		if until > r.now {
+			wake = min(wake, until)
+		}
 	}
 	r.assert(wake > r.now, "a timer that is due was not handled")
 	return wake

@@ -136,6 +136,8 @@ func (t *table) addElections() {
 
 	t.add("embedded/*/near/transfer-300ms-trips", atLeader(everywhere(farAway(300*time.Millisecond)), transfersToFavourite))
 	t.add("embedded/3/near/300ms-trips-leader-killed", atLeader(everywhere(farAway(300*time.Millisecond)), killed))
+	// The two that start wait for the third voter's answer, in case its log is the longest.
+	t.add("*/3/near/cold-start-beside-dead-voter", atLeader(favourite(withoutPower), killed, followersFrom(1, restarted), started))
 	// Only the former leader can win here, although it has lost its majority once.
 	t.add("embedded/3/near/leader-refuses-4s-beside-dead-voter",
 		atLeader(favourite(withoutPower), refusesFor(4*time.Second)), lasts(12*time.Second))
