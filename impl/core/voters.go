@@ -121,6 +121,9 @@ func (r *Replica) takeEffect() {
 
 // useVoters determines the current voters, and moves their peers to the front.
 func (r *Replica) useVoters() {
+	if r.role == Leader && len(r.voters) == 1 {
+		r.lead.latency = minLatency{} // an only voter's commits say nothing about those that need a majority
+	}
 	r.voterSet = r.history.last()
 	r.voters = make([]ReplicaKey, len(r.voterSet.Voters))
 	peers := make([]peer, 0, len(r.peers)+1)

@@ -32,6 +32,11 @@ type groupMachine struct {
 
 func (m groupMachine) ApplyGroup(batches []node.Batch) error {
 	<-m.n.started
+	for _, b := range batches {
+		if err := m.n.adoptFirstState(b); err != nil {
+			return err
+		}
+	}
 	return m.metered(func() error {
 		pending := m.n.machine.NewBatch()
 		for _, b := range batches {

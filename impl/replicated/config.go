@@ -32,6 +32,8 @@ type Config struct {
 	Addr, Listen string
 	// Machine must be empty, or be that of a closed node of this process: the node rebuilds its state from Dir. A
 	// [DiskMachine] instead resumes from its own storage, which must be empty only if Dir is new.
+	//
+	// Data in the machine of a node that creates a cluster become the first state of all nodes (docs/embedding.md).
 	Machine StateMachine
 
 	// Bootstrap creates a cluster with this node as its only voter. It is ignored after the first start. On an

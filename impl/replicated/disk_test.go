@@ -130,7 +130,7 @@ func TestDiskMachineResumes(t *testing.T) {
 		}
 	}
 	require.NoError(t, n.Close())
-	require.Zero(t, d.exports, "the state was copied to trim the log")
+	require.EqualValues(t, 1, d.exports, "only the first state is copied, and none to trim the log")
 	require.Less(t, len(d.now.Results), 6)
 	require.Len(t, d.unsynced, 4)
 

@@ -20,6 +20,9 @@ func (m machine) Apply(b node.Batch) error {
 	if err := m.n.rollback.before(b, m.n.machine); err != nil {
 		return err
 	}
+	if err := m.n.adoptFirstState(b); err != nil {
+		return err
+	}
 	return m.metered(func() error { return m.each(b, m.n.machine.Apply) })
 }
 
@@ -110,6 +113,7 @@ func (n *Node) deferSnapshot() {
 func (m machine) Load(r node.SnapshotReader) error {
 	<-m.n.started
 	m.n.rollback.noteLoad()
+	m.n.beginning.hasRecords.Store(true)
 	m.n.appliedTo = r.ID().End
 	if m.n.machine.OnDisk() {
 		if err := m.n.loadOnDisk(r, m.n.untilStopped(r)); err != nil {
@@ -132,8 +136,11 @@ func (n *Node) untilStopped(r node.SnapshotReader) func(yield func([]byte) error
 	}
 }
 
-func (m machine) LeaderChange(node.Leadership) {
+func (m machine) LeaderChange(l node.Leadership) {
 	<-m.n.started
 	m.n.observeLeader()
 	m.n.rollback.capture(m.n.machine)
+	if l.Self {
+		m.n.offerFirstState()
+	}
 }

@@ -108,8 +108,9 @@ type Node struct {
 	run           uint32
 	hasOwnSession atomic.Bool
 
-	source   source // of a restore, until Open has succeeded
-	rollback *rollback
+	source    source // of a restore, until Open has succeeded
+	rollback  *rollback
+	beginning beginning
 
 	// What Status and errors report.
 	stall        atomic.Pointer[string] // explains a stall of the machine, or is nil

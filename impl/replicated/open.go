@@ -165,6 +165,9 @@ func (n *Node) awaitReady(ctx context.Context, cfg *Config, found directory) err
 	if err := n.checkIndex(); err != nil {
 		return err
 	}
+	if err := n.logFirstState(ctx); err != nil {
+		return err
+	}
 	rejoins, err := n.removeFormerSelf(ctx)
 	switch {
 	case err != nil:

@@ -110,6 +110,7 @@ func (p *program) prepareFirst(ctx context.Context, d *directory) (err error) {
 	// that it has just created for an old one.
 	p.cfg.Restore = ""
 	p.found = cmp.Or(p.found, d)
+	n.beginning.createsTogether = p.cfg.Bootstrap && d.joining
 	if err := dropPartialStates(&n.cfg); err != nil {
 		return err
 	}

@@ -71,12 +71,24 @@ func (r *rollback) before(b node.Batch, machine *session.Machine) error {
 			return fmt.Errorf("an earlier node has used Config.Machine, so use a new one: %w", err)
 		}
 	case slices.ContainsFunc(b.Records, hasUserCommand):
-		r.capture(machine)
-		r.isSettled = true
-		r.first.Store(r.captured)
-		noteUsed(r.user, r.captured)
+		r.leaveFirstState(machine)
 	}
 	return nil
+}
+
+// leaveFirstState precedes the first change of the machine.
+func (r *rollback) leaveFirstState(machine *session.Machine) {
+	if !r.isSettled {
+		r.first.Store(r.firstState(machine))
+		r.isSettled = true
+		noteUsed(r.user, r.first.Load())
+	}
+}
+
+// firstState returns the first state of a machine in memory that has not loaded a snapshot.
+func (r *rollback) firstState(machine *session.Machine) *savedState {
+	r.capture(machine)
+	return cmp.Or(r.earlier, r.captured)
 }
 
 // captureFirst tries a few times. A machine without snapshots may still join, so it then gives up.
@@ -84,7 +96,7 @@ func captureFirst(machine *session.Machine) *savedState {
 	var err error
 	for _, pause := range []time.Duration{0, 10 * time.Millisecond, 100 * time.Millisecond} {
 		time.Sleep(pause)
-		var state firstState
+		var state limitedBuffer
 		err = session.Recovering(func() error { return machine.WriteState(&state) })
 		if state.isTooLarge {
 			return &savedState{err: errLargeFirstState}
@@ -100,13 +112,13 @@ const maxFirstState = 16 << 20
 
 var errLargeFirstState = fmt.Errorf("it exceeds %d MiB", maxFirstState>>20)
 
-// firstState collects a snapshot of up to maxFirstState bytes.
-type firstState struct {
+// limitedBuffer collects a snapshot of up to maxFirstState bytes.
+type limitedBuffer struct {
 	bytes      []byte
 	isTooLarge bool
 }
 
-func (s *firstState) Write(p []byte) (int, error) {
+func (s *limitedBuffer) Write(p []byte) (int, error) {
 	if s.isTooLarge = s.isTooLarge || len(s.bytes)+len(p) > maxFirstState; s.isTooLarge {
 		return 0, errLargeFirstState
 	}

@@ -40,6 +40,9 @@ func (n *Node) onCall(ctx context.Context, call []byte) []byte {
 		refusal := failure(kindRetry, "the node at %s %s", n.cfg.Advertised, reasonOtherCluster)
 		return encode(slices.Repeat([]message{refusal}, len(requests)))
 	}
+	if n.isFounding() {
+		return encode(slices.Repeat([]message{failure(kindRetry, "the cluster is being created")}, len(requests)))
+	}
 	replication := time.Duration(core.TransitTime(int64(len(call)))) * time.Millisecond
 	ctx, cancel := context.WithTimeout(ctx, serveTimeout+replication)
 	defer cancel()

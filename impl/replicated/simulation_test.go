@@ -71,6 +71,14 @@ func (s *stamped) Snapshot() (func(io.Writer) error, error) {
 	return func(w io.Writer) error { _, err := fmt.Fprintln(w, sum, stamp); return err }, nil
 }
 
+// stepping adds a number that its snapshot lacks, in place of the command's.
+type stepping struct {
+	counter
+	step int64
+}
+
+func (s *stepping) Apply([]byte) []byte { return s.counter.Apply(strconv.AppendInt(nil, s.step, 10)) }
+
 // noisy has a snapshot that differs each time, or only in its order.
 type noisy struct {
 	counter
@@ -141,7 +149,7 @@ func TestSimulationFindsBugs(t *testing.T) {
 		want    string
 	}{
 		"forgetful":        {func() replicated.StateMachine { return new(forgetful) }, "Snapshot and Restore lose state|not linearizable"},
-		"nondeterministic": {func() replicated.StateMachine { starts++; return &counter{starts} }, "Apply is not deterministic"},
+		"nondeterministic": {func() replicated.StateMachine { starts++; return &stepping{step: starts} }, "Apply is not deterministic"},
 		"cached":           {func() replicated.StateMachine { return new(cached) }, "not linearizable: no order of the operations explains the result"},
 		"stamped":          {func() replicated.StateMachine { return new(stamped) }, "two replicas have different states"},
 		"aliased":          {func() replicated.StateMachine { return new(aliased) }, "Snapshot must copy"},

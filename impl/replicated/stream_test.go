@@ -96,12 +96,13 @@ func (m *slowCounter) Query(query []byte) []byte {
 }
 
 func (m *slowCounter) Snapshot() (func(io.Writer) error, error) {
+	padding := m.padding * int(min(m.sum, 1)) // the first state is part of the log, and stays small
 	write, err := m.counter.Snapshot()
 	return func(w io.Writer) error {
 		if err := write(w); err != nil {
 			return err
 		}
-		_, err := w.Write(make([]byte, m.padding))
+		_, err := w.Write(make([]byte, padding))
 		return err
 	}, err
 }

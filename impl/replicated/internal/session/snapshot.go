@@ -239,3 +239,8 @@ func (m *Machine) Replace(restore func() error) error {
 	m.broken.Store(err != nil)
 	return err
 }
+
+// Adopt replaces the state of the wrapped machine by the snapshot that write produces. The sessions stay.
+func (m *Machine) Adopt(write func(io.Writer) error) error {
+	return m.Replace(func() error { return m.restore(write) })
+}

@@ -1,0 +1,165 @@
+package replicated
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"sync/atomic"
+
+	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/impl/replicated/internal/session"
+)
+
+// All machines must begin with the same state, also if the user has loaded data into one. So the first record of a log has a snapshot
+// of the founder's machine, and a node whose own snapshot has other bytes restores it. Nothing depends on equal bytes for equal
+// states, or on knowing what an empty state looks like. The founder admits no node before that record is committed.
+//
+// A state that does not fit into a record is logged only as being large. A founder whose machine has no snapshot logs nothing.
+
+// The two records are commands of a session that cannot exist, which releases up to 0.11 skip.
+var (
+	firstStateHeader = session.Header{ID: session.ID{Nonce: 1}}
+	largeStateHeader = session.Header{ID: session.ID{Nonce: 1}, Seq: 1}
+)
+
+var (
+	errLacksFirstState = errors.New("the cluster was created with more data in Config.Machine than a record holds, and this node's " +
+		"machine lacks them: delete all directories, and see docs/embedding.md#start-from-existing-data")
+	errOwnFirstState = errors.New("Config.Machine holds other data than that of the node which has created the cluster: " +
+		"delete all directories, and load the same data at every node, or send them as commands")
+)
+
+// beginning is what a node knows of the start of its log.
+type beginning struct {
+	// createsTogether is set if the node has joined with Config.Bootstrap. It could have been the founder, so its data count as much.
+	createsTogether bool
+	// hasRecords is set once the machine has got a record or a snapshot.
+	hasRecords atomic.Bool
+	// toLog is the state of an only voter that leads an empty log.
+	toLog atomic.Pointer[savedState]
+	// isSettled is set once Open has logged that state, or has found that it need not.
+	isSettled atomic.Bool
+}
+
+// isFounding reports whether this node may still have to log the first state.
+func (n *Node) isFounding() bool {
+	return !n.beginning.isSettled.Load() && !n.beginning.hasRecords.Load() && n.isOnlyVoter(n.node.State())
+}
+
+// offerFirstState is called on the machine's goroutine when this node leads, and has applied all earlier records.
+func (n *Node) offerFirstState() {
+	if n.isFounding() && n.beginning.toLog.Load() == nil {
+		n.beginning.toLog.Store(n.ownFirstState())
+	}
+}
+
+// logFirstState is the part of Open that begins an empty log. It also follows a crash between the creation and that record.
+func (n *Node) logFirstState(ctx context.Context) error {
+	isDecided := func(node.State) bool { return !n.isFounding() || n.beginning.toLog.Load() != nil }
+	if err := n.await(ctx, "the first snapshot of the state machine", isDecided); err != nil {
+		return err
+	}
+	if first := n.beginning.toLog.Load(); first != nil && (first.err == nil || first.isLarge()) {
+		err := node.ErrTooLarge
+		if !first.isLarge() {
+			err = n.proposeCommand(ctx, firstStateHeader, first.snapshot)
+		}
+		if errors.Is(err, node.ErrTooLarge) {
+			err = n.proposeCommand(ctx, largeStateHeader, nil)
+		}
+		if err != nil {
+			return fmt.Errorf("log the first state of the machine: %w", err)
+		}
+	}
+	n.beginning.isSettled.Store(true)
+	return nil
+}
+
+func (n *Node) proposeCommand(ctx context.Context, h session.Header, command []byte) error {
+	_, _, err := n.node.Propose(ctx, [][]byte{session.AppendCommandRecord(nil, h, command)})
+	return err
+}
+
+func (s *savedState) isLarge() bool {
+	return errors.Is(s.err, errLargeFirstState) || len(s.snapshot) > session.MaxCommand
+}
+
+// ownFirstState returns the state with which this node's machine has begun. It belongs to the machine's goroutine.
+func (n *Node) ownFirstState() *savedState {
+	if n.machine.OnDisk() {
+		return captureFirst(n.machine)
+	}
+	return n.rollback.firstState(n.machine)
+}
+
+// adoptFirstState precedes each batch, and acts on the first record of the log.
+func (n *Node) adoptFirstState(b node.Batch) error {
+	if n.beginning.hasRecords.Load() || len(b.Records) == 0 || bytes.Equal(b.Records[0].Value, n.cfg.NoOp) {
+		return nil
+	}
+	n.beginning.hasRecords.Store(true)
+	hasLoggedIt := n.beginning.toLog.Load() != nil
+	h, founders, _ := session.ParseCommand(b.Records[0].Value)
+	if hasLoggedIt || h.ID != firstStateHeader.ID || n.machine.Index() > 0 {
+		return nil
+	}
+	own := n.ownFirstState()
+	switch {
+	case h == largeStateHeader && own.isLarge(): // each node has loaded the data itself
+		return nil
+	case h == largeStateHeader:
+		return errLacksFirstState
+	case own.err == nil && bytes.Equal(own.snapshot, founders):
+		return nil
+	case n.beginning.createsTogether && own.isLarge():
+		return errOwnFirstState
+	}
+	n.rollback.leaveFirstState(n.machine)
+	if err := n.adopt(founders); err != nil || !n.beginning.createsTogether || own.err != nil {
+		return err
+	}
+	return n.keepOwnData(own.snapshot, founders)
+}
+
+func (n *Node) adopt(snapshot []byte) error {
+	err := n.machine.Adopt(func(w io.Writer) error {
+		_, err := w.Write(snapshot)
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("restore the first state of the cluster into Config.Machine: %w", err)
+	}
+	return nil
+}
+
+// keepOwnData follows the adoption of the founder's state. If that has removed data, it puts them back, and fails. It compares only
+// this machine's snapshots with each other, since a snapshot may name its host or version.
+func (n *Node) keepOwnData(own, founders []byte) error {
+	adopted := captureFirst(n.machine)
+	if adopted.err != nil || len(own) < len(adopted.snapshot) || isPermutation(own, adopted.snapshot) {
+		return nil
+	}
+	if err := n.adopt(own); err != nil {
+		return err
+	}
+	// Snapshots of one state may differ, for example by a time. Then only a large difference shows data.
+	isReproducible := isPermutation(own, captureFirst(n.machine).snapshot)
+	if isMuchLonger := len(own) > 2*len(adopted.snapshot)+1024; isReproducible || isMuchLonger {
+		return errOwnFirstState
+	}
+	return n.adopt(founders)
+}
+
+// isPermutation compares two snapshots, which may list a map in any order.
+func isPermutation(a, b []byte) bool {
+	var surplus [256]int
+	for _, c := range a {
+		surplus[c]++
+	}
+	for _, c := range b {
+		surplus[c]--
+	}
+	return surplus == [256]int{}
+}
