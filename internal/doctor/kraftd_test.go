@@ -164,7 +164,7 @@ func TestCertificateExpires(t *testing.T) {
 		require.NoError(t, os.Rename(store+".new", store))
 	}
 	issue(time.Hour)
-	v := startSoleVoter(t, addr, fmt.Sprintf("listener.security.protocol.map=C:SSL\nssl.keystore.location=%s\nssl.truststore.certificates=%s\n",
+	v := startSoleVoter(t, addr, fmt.Sprintf("listener.security.protocol.map=C:SSL\nssl.client.auth=none\nssl.keystore.location=%s\nssl.truststore.certificates=%s\n",
 		store, strings.ReplaceAll(ca.PEM, "\n", " ")))
 	keys, err := ssl.New(ssl.Config{Authorities: ca.PEM})
 	require.NoError(t, err)

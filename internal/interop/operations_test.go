@@ -135,8 +135,8 @@ func (o *operated) secure(m *member) {
 	host, _, _ := net.SplitHostPort(m.addr)
 	key, chain := o.authority.Issue("node", host)
 	maps.Copy(m.settings, map[string]string{
-		"listener.security.protocol.map": "CONTROLLER:SSL,CLIENT:SSL,INTERNAL:PLAINTEXT",
-		"ssl.keystore.type":              "PEM", "ssl.keystore.location": o.save(fmt.Sprint(m.id, ".pem"), key+chain),
+		"listener.security.protocol.map": "CONTROLLER:SSL,CLIENT:SSL,INTERNAL:PLAINTEXT", "ssl.client.auth": "none",
+		"ssl.keystore.type": "PEM", "ssl.keystore.location": o.save(fmt.Sprint(m.id, ".pem"), key+chain),
 		"ssl.truststore.type": "PEM", "ssl.truststore.location": filepath.Join(o.dir, "ca.pem"),
 	})
 }

@@ -57,8 +57,8 @@ var directories = map[string][]func(*trial){
 	"is another node's":           {ofPeer},
 	"is another cluster's":        {replacedBy("two")},
 
-	"is another cluster's, with `--config` and `quorate.format=never`": {replacedBy("two"), neverFormats},
-	"is of an earlier cluster with the same id":                        {replacedBy("one"), laterEpoch},
+	"is another cluster's, with `--config`, `quorate.format=never` and no generated `CLUSTER_ID`": {replacedBy("two"), neverFormats},
+	"is of an earlier cluster with the same id":                                                   {replacedBy("one"), laterEpoch},
 }
 
 func TestStartTable(t *testing.T) {
