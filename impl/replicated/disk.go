@@ -17,8 +17,9 @@ import (
 )
 
 // DiskMachine is a [StateMachine] that stores its state, for example in a database. A restart resumes after the
-// machine's own index, and the node does not copy the state to trim its log. Snapshot and Restore serve only backups
-// and nodes that are new, far behind or repaired. After a repair, Restore may bring an older state and a lower index.
+// machine's own index, and the node does not copy the state to trim its log. Snapshot and Restore serve only backups, the
+// state before the first command, and nodes that are new, far behind or repaired.
+// After a repair, Restore may bring an older state and a lower index.
 // Apply is never called, and may just panic. All nodes of a cluster must have a DiskMachine, or none.
 //
 // The state includes the index and the stored results: Snapshot must write them, and Restore must replace them. After
@@ -44,6 +45,9 @@ type DiskMachine interface {
 //
 // Invariant: the machine is synced before a checkpoint is written. So when the log before it is deleted, the machine durably
 // has the index that the checkpoint needs.
+//
+// Index 0 does not show whether a machine has the cluster's first state (firststate.go). So a checkpoint that precedes all commands
+// includes the state, and a machine with index 0 restores any state that it is offered.
 
 // stateDir holds staged states, in a node's directory and in a backup. Each is a file in the format of a snapshot. Its
 // end offset is the machine's index, and its timestamp the offset from which it has all results.
@@ -80,6 +84,9 @@ func (n *Node) checkpoint() (func(emit func([]byte) error) error, error) {
 		return nil, err
 	}
 	n.checkpoints.behind = 0
+	if n.machine.PrecedesCommands() {
+		return n.machine.Snapshot()
+	}
 	return n.machine.Checkpoint(), nil
 }
 
@@ -144,14 +151,15 @@ func (n *Node) loadOnDisk(r node.SnapshotReader, records func(func([]byte) error
 		need = r.ID().End
 	}
 	// A backup's own state comes first. If its checkpoint was completed meanwhile, that may be ahead of its log.
-	if header.OnDisk && n.machine.Index() < need {
+	if header.OnDisk && n.machine.Index() < max(need, 1) {
 		if err := n.restoreStaged(need, r.ID().End); err != nil {
 			return err
 		}
 	}
 	lacksResults := r.ID().End < n.lacksResultsBelow.Load()
+	prefersState := header.HasState && (lacksResults || n.machine.Index() == 0)
 	switch {
-	case n.machine.Index() >= need && !(lacksResults && header.HasState): // the machine keeps its state
+	case n.machine.Index() >= need && !prefersState: // the machine keeps its state
 		return n.machine.LoadSessions(records)
 	case header.HasState:
 		if err := n.machine.Load(records); err != nil {

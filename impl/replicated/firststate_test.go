@@ -31,6 +31,47 @@ func TestFirstStateReachesEveryNode(t *testing.T) {
 	})
 }
 
+// A checkpoint that precedes all commands needs index 0, which an empty machine has too.
+func TestFirstStateOnDiskOutlivesItsRecord(t *testing.T) {
+	uses := map[string]func(c *damageable){
+		"join": func(c *damageable) {
+			c.computers[2], c.databases[2] = c.world.NewComputer("node2.test"), newDatabase()
+			require.NoError(c.t, c.open(time.Minute, 2))
+			c.requireCurrent(2)
+		},
+		"lost storage": func(c *damageable) {
+			c.close(1)
+			c.databases[1] = newDatabase()
+			require.NoError(c.t, c.open(time.Minute, 1))
+			c.requireCurrent(1)
+		},
+		"restore": func(c *damageable) {
+			require.NoError(c.t, c.nodes[1].Backup(c.within(time.Minute), "/backup"))
+			c.close(1)
+			c.databases[1] = newDatabase()
+			cfg := c.config(1)
+			cfg.Dir, cfg.Restore, cfg.Bootstrap, cfg.Join = "/restored", "/backup", false, nil
+			c.nodes[1] = must(replicated.Open(c.within(time.Minute), cfg))
+			c.requireCurrent(1)
+		},
+	}
+	for name, use := range uses {
+		for _, row := range []struct{ padding, commands int }{{0, 0}, {0, 2}, {5 << 20, 0}} {
+			t.Run(fmt.Sprint(name, row), func(t *testing.T) {
+				loaded := func(c *damageable) {
+					c.databases, c.sum = map[int]*database{1: newDatabase()}, 100
+					c.databases[1].now.Sum, c.databases[1].now.Padding = 100, strings.Repeat("x", row.padding)
+				}
+				onDamageable(t, 1, loaded, func(c *damageable) {
+					require.NoError(t, c.nodes[1].Snapshot(c.within(time.Minute)))
+					c.add(1, row.commands)
+					use(c)
+				})
+			})
+		}
+	}
+}
+
 // document is a machine whose state is a text. Its snapshots begin with a line that differs between machines.
 type document struct {
 	counter

@@ -82,6 +82,9 @@ func (m *Machine) Sync(keep int64) (index int64, err error) {
 // unknown from loading one until the next command.
 func (m *Machine) MayCheckpoint() bool { return m.last >= 0 }
 
+// PrecedesCommands reports whether the log has had no command so far.
+func (m *Machine) PrecedesCommands() bool { return m.last == 0 }
+
 // Checkpoint is Snapshot without the wrapped machine's state. Sync must have succeeded since the last Apply.
 func (m *Machine) Checkpoint() func(emit func(record []byte) error) error {
 	parts := m.parts(SnapshotHeader{OnDisk: true, Need: m.last, evicted: m.evicted}.record())

@@ -77,7 +77,7 @@ func (m *Machine) Snapshot() (func(emit func(record []byte) error) error, error)
 	if err != nil {
 		return nil, err
 	}
-	parts := m.parts(SnapshotHeader{HasState: true, evicted: m.evicted}.record())
+	parts := m.parts(SnapshotHeader{HasState: true, OnDisk: m.OnDisk(), Need: m.last, evicted: m.evicted}.record())
 	return func(emit func([]byte) error) error {
 		if err := emitAll(parts, emit); err != nil {
 			Discard(write, err)
