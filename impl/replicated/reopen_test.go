@@ -3,6 +3,7 @@ package replicated_test
 import (
 	"errors"
 	"path"
+	"reflect"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -103,10 +104,15 @@ func TestCloseReportsALatePanic(t *testing.T) {
 type wrapper struct {
 	*counter
 	name string
+	kind reflect.Type // points to memory that the garbage collector does not know, as a mapped file does
 }
 
 func TestUsedMachineRunsNoCommandTwice(t *testing.T) {
-	for name, m := range map[string]replicated.StateMachine{"pointer": new(counter), "struct": wrapper{new(counter), "a"}} {
+	for name, m := range map[string]replicated.StateMachine{
+		"pointer":        new(counter),
+		"struct":         wrapper{new(counter), "a", nil},
+		"foreign memory": wrapper{new(counter), "a", reflect.TypeFor[int]()},
+	} {
 		t.Run(name, func(t *testing.T) {
 			onDamageable(t, 1, withMachines(func(int) replicated.StateMachine { return m }), func(c *damageable) {
 				for range 3 {

@@ -3,6 +3,7 @@ package replicated
 import (
 	"fmt"
 	"reflect"
+	"runtime"
 	"slices"
 	"sync"
 	"weak"
@@ -36,8 +37,10 @@ func idOf(user StateMachine) machineID {
 func (id *machineID) add(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Pointer, reflect.Map, reflect.Chan, reflect.Slice:
-		if refersToState(v) {
-			id.memory = append(id.memory, weak.Make((*byte)(v.UnsafePointer())))
+		if p := (*byte)(v.UnsafePointer()); refersToState(v) && isGoMemory(p) {
+			id.memory = append(id.memory, weak.Make(p))
+		} else if refersToState(v) {
+			id.fields += fmt.Sprintln(p)
 		}
 	case reflect.Interface:
 		id.add(v.Elem())
@@ -48,6 +51,14 @@ func (id *machineID) add(v reflect.Value) {
 	default:
 		id.fields += fmt.Sprintln(v)
 	}
+}
+
+// isGoMemory is false for a mapped file, the memory of C and read-only data. weak.Make would end the process for those, whereas
+// AddCleanup only panics.
+func isGoMemory(p *byte) (ok bool) {
+	defer func() { ok = recover() == nil }()
+	runtime.AddCleanup(p, func(int) {}, 0).Stop()
+	return true
 }
 
 // is reports whether two ids are of one machine. Nothing identifies a machine that refers to no memory.
