@@ -26,9 +26,10 @@ var (
 
 var (
 	errLacksFirstState = errors.New("the cluster was created with more data in Config.Machine than a record holds, and this node's " +
-		"machine lacks them: delete all directories, and see docs/embedding.md#start-from-existing-data")
+		"machine lacks them: load them into it too, or call Snapshot at the leader and let this node join with an empty directory " +
+		"(docs/embedding.md#start-from-existing-data)")
 	errOwnFirstState = errors.New("Config.Machine holds other data than that of the node which has created the cluster: " +
-		"delete all directories, and load the same data at every node, or send them as commands")
+		"unset Config.Bootstrap to replace them by the cluster's, or create another cluster with the same data at every node")
 )
 
 // beginning is what a node knows of the start of its log.

@@ -112,6 +112,16 @@ func TestJoiningMachineHasOtherData(t *testing.T) {
 				}
 				require.ErrorContains(t, err, row.refusal)
 				require.True(t, m.text == row.joiner, "the refused machine keeps its data")
+
+				// The remedy that the error names keeps the cluster.
+				if row.founder == large {
+					require.NoError(t, c.nodes[1].Snapshot(c.within(time.Minute)))
+					c.tune = func(cfg *replicated.Config) { cfg.Machine, cfg.Dir = m, "/empty" }
+				} else {
+					c.tune = func(cfg *replicated.Config) { cfg.Machine, cfg.Bootstrap = m, false }
+				}
+				require.NoError(t, c.open(time.Minute, 2))
+				require.True(t, m.text == row.founder)
 			})
 		})
 	}
