@@ -72,6 +72,19 @@ func TestFirstStateOnDiskOutlivesItsRecord(t *testing.T) {
 	}
 }
 
+func TestRepeatedOpenImportsAUsedMachine(t *testing.T) {
+	m := new(faulty)
+	onOneNode(t, m, func(c *damageable, _ *replicated.Node) {
+		c.add(1, 5)
+		c.close(1)
+		c.tune = func(cfg *replicated.Config) { cfg.Machine, cfg.Dir = m, "/second" }
+		m.on("Snapshot", func() error { time.Sleep(2 * time.Second); return nil })
+		require.ErrorContains(t, c.open(time.Second, 1), "the first snapshot")
+		require.NoError(t, c.open(time.Minute, 1))
+		c.requireCurrent(1)
+	})
+}
+
 // document is a machine whose state is a text. Its snapshots begin with a line that differs between machines.
 type document struct {
 	counter

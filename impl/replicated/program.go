@@ -99,11 +99,11 @@ func (p *program) prepareFirst(ctx context.Context, d *directory) (err error) {
 	}
 	n.source = d.restoring
 	if d.isNew {
-		if createsCluster := !d.joining && p.cfg.Restore == ""; createsCluster {
-			n.rollback.keepState()
-		}
 		if n.source, err = p.cfg.create(ctx, n.cfg, *d, n.machine.Index()); err != nil {
 			return err
+		}
+		if hasCreatedCluster := !d.joining && p.cfg.Restore == ""; hasCreatedCluster {
+			n.rollback.keepState()
 		}
 	}
 	// The first start may be attempted again, for example after a shortage. It must then not restore again, or take the directory

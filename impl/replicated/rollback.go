@@ -41,8 +41,12 @@ func newRollback(user StateMachine) *rollback {
 	return &rollback{user: user, earlier: firstStateOf(user)}
 }
 
-// keepState makes the machine's present state its first one. It is for a node that creates a cluster, and may import that state.
-func (r *rollback) keepState() { r.earlier = nil }
+// keepState makes the machine's present state its first one. It is for a node that has created a cluster, and may import that state.
+// A repeated Open finds the directory, and so does not know that.
+func (r *rollback) keepState() {
+	r.earlier = nil
+	forgetUsed(r.user)
+}
 
 // capture takes the snapshot of the first state, if that is still due. It is first called when the node learns of a leader,
 // since a later snapshot might have to wait for a long query.

@@ -86,9 +86,16 @@ func firstStateOf(user StateMachine) *savedState {
 
 // noteUsed precedes the first change of a machine.
 func noteUsed(user StateMachine, first *savedState) {
+	forgetUsed(user)
+	usedMachines.Lock()
+	defer usedMachines.Unlock()
+	usedMachines.all = append(usedMachines.all, usedMachine{idOf(user), first})
+}
+
+// forgetUsed lets a machine count as new. It also drops the machines that are gone.
+func forgetUsed(user StateMachine) {
 	id := idOf(user)
 	usedMachines.Lock()
 	defer usedMachines.Unlock()
 	usedMachines.all = slices.DeleteFunc(usedMachines.all, func(m usedMachine) bool { return m.id.is(id) || m.id.isGone() })
-	usedMachines.all = append(usedMachines.all, usedMachine{id, first})
 }
