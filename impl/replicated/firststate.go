@@ -100,9 +100,17 @@ func (n *Node) adoptFirstState(b node.Batch) error {
 	if n.beginning.hasRecords.Load() || len(b.Records) == 0 || bytes.Equal(b.Records[0].Value, n.cfg.NoOp) {
 		return nil
 	}
-	n.beginning.hasRecords.Store(true)
+	if err := n.useFirstRecord(b.Records[0].Value); err != nil {
+		return err
+	}
+	n.beginning.hasRecords.Store(true) // only now, so that the Open of an only voter reports that error
+	return nil
+}
+
+// useFirstRecord gives the machine the founder's state, if the record has one.
+func (n *Node) useFirstRecord(record []byte) error {
 	hasLoggedIt := n.beginning.toLog.Load() != nil
-	h, founders, _ := session.ParseCommand(b.Records[0].Value)
+	h, founders, _ := session.ParseCommand(record)
 	if hasLoggedIt || h.ID != firstStateHeader.ID || n.machine.Index() > 0 {
 		return nil
 	}

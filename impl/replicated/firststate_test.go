@@ -85,6 +85,21 @@ func TestRepeatedOpenImportsAUsedMachine(t *testing.T) {
 	})
 }
 
+func TestOnlyVoterWithoutItsFirstStateDoesNotOpen(t *testing.T) {
+	onOneNode(t, &document{text: strings.Repeat("x", 5<<20)}, func(c *damageable, _ *replicated.Node) {
+		c.close(1)
+		c.tune = func(cfg *replicated.Config) { cfg.Machine = slowExport{newDatabase()} }
+		require.ErrorContains(t, c.open(time.Minute, 1), "machine lacks them")
+	})
+}
+
+type slowExport struct{ *database }
+
+func (s slowExport) Snapshot() (func(io.Writer) error, error) {
+	time.Sleep(time.Second)
+	return s.database.Snapshot()
+}
+
 // document is a machine whose state is a text. Its snapshots begin with a line that differs between machines.
 type document struct {
 	counter
