@@ -2,7 +2,9 @@ package outages
 
 import (
 	"context"
+	"cmp"
 	"io"
+	"slices"
 	"testing"
 	"time"
 
@@ -13,14 +15,20 @@ import (
 	"github.com/quorate/quorate/internal/simulation/simhost"
 )
 
-// measureFault runs both programs with a fault whose effect is known beforehand.
+// measureFault runs both programs with a fault whose effect is known beforehand. It returns the median run of each, since
+// one client in about forty also waits for a retry.
 func measureFault(t *testing.T, f fault) (runs []Measures) {
 	var scenarios table
 	scenarios.add("*/3/near/trial", atLeader(f), mustRecover)
 	for _, s := range scenarios {
-		measures, err := s.Run(1, io.Discard)
-		require.NoError(t, err)
-		runs = append(runs, measures)
+		all := make([]Measures, 5)
+		for i := range all {
+			var err error
+			all[i], err = s.Run(uint64(i+1), io.Discard)
+			require.NoError(t, err)
+		}
+		slices.SortFunc(all, func(a, b Measures) int { return cmp.Compare(a[NoWrite]+a[NoRead], b[NoWrite]+b[NoRead]) })
+		runs = append(runs, all[len(all)/2])
 	}
 	return runs
 }
