@@ -563,7 +563,7 @@ func (r *reader) quorate(c *Config) {
 		switch {
 		case err != nil:
 			r.refuse(l.key, "%v", err)
-		case !loopback(host):
+		case !Loopback(host):
 			r.warn("%s=%s is reachable from other machines, but has no authentication", r.where(l.key), *l.to)
 		}
 	}

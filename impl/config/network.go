@@ -55,7 +55,7 @@ func (r *reader) network(c *Config) {
 		r.kafkaBroker(c)
 	}
 	for _, l := range c.Listeners {
-		if host, _, _ := splitAddr(l.Addr, true); l.Protocol == Plaintext && !loopback(host) {
+		if host, _, _ := splitAddr(l.Addr, true); l.Protocol == Plaintext && !Loopback(host) {
 			r.warn("%s: %s is reachable from other machines, but PLAINTEXT has no authentication", r.where("listeners"), l.Name)
 		}
 	}
@@ -263,8 +263,8 @@ func splitAddr(addr string, listen bool) (host string, port uint16, err error) {
 	return host, uint16(n), nil
 }
 
-// loopback reports whether a host is known to be reachable only from this machine.
-func loopback(host string) bool {
+// Loopback reports whether a host is known to be reachable only from this machine.
+func Loopback(host string) bool {
 	return host == "localhost" || net.ParseIP(host).IsLoopback()
 }
 

@@ -2,27 +2,44 @@ package node
 
 import (
 	"fmt"
+	"net"
 	"slices"
 	"strings"
+
+	"github.com/quorate/quorate/impl/config"
 )
 
-// CheckAccess refuses a node whose listeners all look secured, although one of them would let strangers read and change
-// the log, and the user has not chosen that. A node with a plain listener is exempt: it does not look secured, and a
-// running quorum needs that listener while it moves to a secure one.
+// CheckAccess refuses a listener that looks secured, but would let strangers read and change the log, unless the user has chosen
+// that. It accepts one beside a plain listener that the same strangers can reach: such a node does not look secured, and a running
+// quorum needs both listeners while it moves to the secure one.
 func (c *Config) CheckAccess() error {
-	if listens := c.Listen != "" || c.Listener != nil; !listens || c.SuperUsers != nil {
+	first := Listener{Name: c.ListenerName, Listen: c.Listen, TLS: c.TLS, SASL: c.SASL}
+	if c.Listener != nil {
+		first.Listen = c.Listener.Addr().String()
+	}
+	if first.Listen == "" || c.SuperUsers != nil {
 		return nil
 	}
-	all := append([]Listener{{Name: c.ListenerName, TLS: c.TLS, SASL: c.SASL}}, c.Listeners...)
-	if slices.ContainsFunc(all, func(l Listener) bool { return l.TLS == nil && l.SASL == nil }) {
-		return nil
-	}
+	all := append([]Listener{first}, c.Listeners...)
 	for _, l := range all {
+		isOpenAnyway := slices.ContainsFunc(all, func(other Listener) bool {
+			isPlain := other.TLS == nil && other.SASL == nil
+			return isPlain && (l.isLocal() || !other.isLocal())
+		})
+		if isOpenAnyway {
+			continue
+		}
 		if err := l.checkAccess(); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// isLocal reports whether only this machine can reach the listener.
+func (l Listener) isLocal() bool {
+	host, _, _ := net.SplitHostPort(l.Listen) // a malformed address is refused later
+	return config.Loopback(host)
 }
 
 // checkAccess checks a secured listener of a node without super users.

@@ -27,14 +27,15 @@ func TestNoNodeStartsSecuredButOpen(t *testing.T) {
 		Config
 		refusal string
 	}{
-		"TLS alone":                {Config{TLS: unset}, anonymous},
-		"a further listener":       {Config{TLS: required, Listeners: []Listener{{Name: "B", TLS: unset}}}, "listener B has TLS"},
-		"SCRAM":                    {Config{TLS: required, SASL: scram}, everyUser},
-		"certificates":             {Config{TLS: required}, ""},
-		"open on purpose":          {Config{TLS: with(ClientAuthNone)}, ""},
-		"listed users":             {Config{TLS: unset, SASL: plain}, ""},
-		"super users":              {Config{SASL: scram, SuperUsers: []string{"User:a"}}, ""},
-		"on the way from no login": {Config{Listeners: []Listener{{Name: "B", SASL: scram}}}, ""},
+		"TLS alone":                   {Config{TLS: unset}, anonymous},
+		"a further listener":          {Config{TLS: required, Listeners: []Listener{{Name: "B", TLS: unset}}}, "listener B has TLS"},
+		"SCRAM":                       {Config{TLS: required, SASL: scram}, everyUser},
+		"certificates":                {Config{TLS: required}, ""},
+		"open on purpose":             {Config{TLS: with(ClientAuthNone)}, ""},
+		"listed users":                {Config{TLS: unset, SASL: plain}, ""},
+		"super users":                 {Config{SASL: scram, SuperUsers: []string{"User:a"}}, ""},
+		"on the way from no login":    {Config{Listeners: []Listener{{Name: "B", Listen: "127.0.0.1:0", SASL: scram}}}, ""},
+		"plain only for this machine": {Config{Listeners: []Listener{{Name: "B", Listen: "192.0.2.1:0", TLS: unset}}}, "listener B has TLS"},
 	} {
 		c.Listen = loopback.Addr(t)
 		if c.refusal == "" {

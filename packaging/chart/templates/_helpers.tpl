@@ -48,6 +48,7 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{/* Refuses a listener that gives strangers the metadata, unless the user has asked for that. */}}
 {{- define "kraftd.checkAccess" -}}
 {{- $hasSuperUsers := get .Values.config "super.users" }}
+{{- range .Values.env }}{{ $hasSuperUsers = or $hasSuperUsers (eq .name "KAFKA_SUPER_USERS") }}{{ end }}
 {{- $listeners := include "kraftd.listeners" . | fromJsonArray }}
 {{- $hasPlain := false }}
 {{- $hasSASL := false }}
