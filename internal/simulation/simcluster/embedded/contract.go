@@ -160,9 +160,10 @@ func (m *machine) checkKept(latest int) {
 func (m *machine) openView(write func(io.Writer) error) func(io.Writer) error {
 	c, v := m.e.c, new(view)
 	m.views = append(m.views, v)
+	isFirstState := m.db.position == 0 // every node compares that with the founder's
 	c.Go(func() {
 		c.Sleep(c.Unit) // by then, the node has logged that it leads
-		if m.db.disk != nil && !m.hasLed.Load() && !m.wasBackedUp && !m.isClosed {
+		if m.db.disk != nil && !isFirstState && !m.hasLed.Load() && !m.wasBackedUp && !m.isClosed {
 			m.breaks("copies the state of a DiskMachine, although it has neither led nor taken a backup")
 		}
 		for waited := time.Duration(0); !v.isCalled && !m.process.Dead(); c.Sleep(c.Unit) {
