@@ -38,6 +38,8 @@ type Node struct {
 	Peers []string
 	// Held keeps the supervisor from starting the node.
 	Held bool
+	// LacksEnviron starts the node without [Cluster].Environ, as an operator would who does not know the cluster id.
+	LacksEnviron bool
 
 	// Shunned is set while the node has a lasting fault, and clients should ask the others.
 	Shunned bool
@@ -165,7 +167,7 @@ func (c *Cluster) supervise(r Random, n *Node) {
 
 // Launch starts a node's program in a new process. However that ends, its exit, its files and its resources are checked.
 func (c *Cluster) Launch(n *Node) *simhost.Process {
-	p := c.start(n.Computer)
+	p := c.start(n)
 	n.Process, n.serves, n.stops = p, time.Time{}, time.Time{}
 	c.Disturb(0)
 	c.Logf("node %d starts on %s", n.ID, n.Name)
@@ -184,14 +186,22 @@ func (c *Cluster) Launch(n *Node) *simhost.Process {
 
 // Start starts a process that ends with the run at the latest.
 func (c *Cluster) Start(computer *simhost.Computer) *simhost.Process {
-	p := computer.Start(c.Environ...)
+	return c.startWith(computer, c.Environ)
+}
+
+func (c *Cluster) startWith(computer *simhost.Computer, environ []string) *simhost.Process {
+	p := computer.Start(environ...)
 	context.AfterFunc(c.ctx, p.Kill)
 	return p
 }
 
 // start is Start for a process that the schedule may interrupt.
-func (c *Cluster) start(computer *simhost.Computer) *simhost.Process {
-	p := c.Start(computer)
+func (c *Cluster) start(n *Node) *simhost.Process {
+	environ := c.Environ
+	if n.LacksEnviron {
+		environ = nil
+	}
+	p := c.startWith(n.Computer, environ)
 	p.LetCallsFail()
 	if len(c.crashes) > 0 {
 		p.Schedule(c.crashes[0])
@@ -230,7 +240,7 @@ func (c *Cluster) Tool(n *Node, run func(*simhost.Process) error) error {
 	if n.Computer.IsOff() {
 		return ErrInterrupted
 	}
-	p := c.start(n.Computer)
+	p := c.start(n)
 	defer p.Kill()
 	err := c.CallIn(p, 0, func(context.Context) error { return run(p) })
 	if p.Dead() || CausedBy(err, Is[*simhost.FaultError]) {

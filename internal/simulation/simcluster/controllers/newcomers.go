@@ -58,7 +58,7 @@ func (k *Program) AddNewcomers() {
 	r := k.random.Fork()
 	other := k.startOtherCluster(r)
 	for i := range newcomersPerRun {
-		n := k.c.Add(&simcluster.Node{ID: k.c.Voters + 1 + i}) // with a recording of its own
+		n := k.c.Add(&simcluster.Node{ID: k.c.Voters + 1 + i, LacksEnviron: true}) // with a recording of its own
 		k.brokers[n] = r.OneIn(4)
 		k.misdirect(r, n)
 		for range 2 + r.IntN(4) {

@@ -84,7 +84,7 @@ func (p plan) mayCreateAgain() bool {
 // mayServeOther reports whether nodes may rightly run as members of a second cluster.
 func (p plan) mayServeOther() bool {
 	startsOnOther := p.has(func(c change) bool { return c.action == otherCluster && c.restarts })
-	acceptsAnyID := p.library || p.format == config.FormatNever // kraftd then ignores CLUSTER_ID
+	acceptsAnyID := p.library || p.format == config.FormatNever // kraftd then ignores a CLUSTER_ID of another form than Kafka's
 	return p.mayCreateAgain() || startsOnOther && acceptsAnyID
 }
 
