@@ -18,6 +18,7 @@ type sharedPrefix struct {
 	// These fields cache the prefix's last KRaftVoters record. See VotersBelow.
 	voters   Set
 	votersAt Offset
+	votersIn *sharedPrefix // the prefix whose own runs have that record, or the shortest if there is none
 	// follows is set once the prefix is known to match the epoch starts (Ghost.follows).
 	follows bool
 }
@@ -69,6 +70,26 @@ func withRun(tail []Run, r Run) []Run {
 		runs = append(runs, r)
 	}
 	return runs
+}
+
+// AppendRuns is [Log.Append] for each run. It copies the runs of a long log only once.
+func (l *Log) AppendRuns(runs []Run) {
+	isCopy := false // whether l.more was made here, so that no other log has it
+	for _, r := range runs {
+		switch {
+		case r.Count == 0:
+		case !isCopy:
+			l.Append(r)
+			isCopy = l.more != nil
+		default:
+			if last := &l.more.runs[len(l.more.runs)-1]; last.sameRecords(r) {
+				last.Count += r.Count
+			} else {
+				l.more.runs = append(l.more.runs, r)
+			}
+			l.end += Offset(r.Count)
+		}
+	}
 }
 
 // longRuns returns the runs of a log that has more than its array has elements.
@@ -198,6 +219,9 @@ func (l *Log) settle() *sharedPrefix {
 	runs, last := l.more.runs, len(l.more.runs)-1
 	p := &sharedPrefix{below: l.more.sharedPrefix, runs: runs[:last:last], end: l.end - Offset(runs[last].Count)}
 	p.voters, p.votersAt = l.VotersBelow(p.end)
+	if p.votersIn = p; p.below != nil && p.below.votersAt == p.votersAt {
+		p.votersIn = p.below.votersIn
+	}
 	l.more = &longLog{p, runs[last:]}
 	return p
 }

@@ -127,3 +127,33 @@ func sameRuns(t *testing.T, seed uint64, want, got []Run) {
 		require.Equal(t, want, got, "seed %d", seed)
 	}
 }
+
+// A log that is built in batches, with shared prefixes, has the runs and the voters of one that is built run by run.
+func TestAppendRunsAndVotersOfLongLogs(t *testing.T) {
+	for seed := range uint64(20) {
+		rng := rand.New(rand.NewPCG(seed, 2))
+		shared, plain, epoch := NewLargeLog(), NewLargeLog(), Epoch(1)
+		for range 30 {
+			before, want := shared, slices.Clone(plain.Runs())
+			batch := make([]Run, rng.IntN(6))
+			for i := range batch {
+				epoch += Epoch(rng.IntN(2))
+				batch[i] = Run{Count: rng.Int64N(3), Epoch: epoch, Kind: Data}
+				if rng.IntN(10) == 0 {
+					batch[i].Kind, batch[i].Voters = KRaftVoters, All(1+rng.IntN(3))
+				}
+				plain.Append(batch[i])
+			}
+			shared.AppendRuns(batch)
+			sameRuns(t, seed, want, before.Runs())
+			sameRuns(t, seed, plain.Runs(), shared.Runs())
+			shared.settle()
+		}
+		require.Equal(t, plain.End(), shared.End())
+		for o := range plain.End() + 1 {
+			want, wantAt := plain.VotersBelow(o)
+			got, at := shared.VotersBelow(o)
+			require.Equal(t, []any{want, wantAt}, []any{got, at}, "seed %d, offset %d", seed, o)
+		}
+	}
+}

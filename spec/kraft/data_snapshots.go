@@ -143,7 +143,9 @@ func (s *Snapshots) losePower() {
 }
 
 // Same reports whether s and other hold the same snapshots.
-func (s *Snapshots) Same(other *Snapshots) bool { return slices.Equal(s.All(), other.All()) }
+func (s *Snapshots) Same(other *Snapshots) bool {
+	return s.more != nil && s.more == other.more || slices.Equal(s.All(), other.All())
+}
 
 // Fetching is a snapshot being received from the leader of an epoch. It is discarded by a crash and by an epoch
 // change, since another replica's snapshot of that name may have different bytes. Within the epoch it survives

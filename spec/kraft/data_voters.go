@@ -24,10 +24,10 @@ func (l *Log) VotersBelow(o Offset) (Set, Offset) {
 		if p == nil {
 			return 0, Unknown
 		}
-		if p.end <= o {
+		if p.votersAt < o {
 			return p.voters, p.votersAt
 		}
-		runs, p = p.runs, p.below
+		end, runs, p = p.votersIn.end, p.votersIn.runs, p.votersIn.below
 	}
 }
 

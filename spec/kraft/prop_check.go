@@ -5,18 +5,24 @@ import "github.com/quorate/quorate/checker/contract"
 // This file evaluates the formulas of invariants.go, and reports each violated one as a bit.
 
 // ViolatedBy returns the invariants that one replica violates. It may read only the fields that outline keeps.
-func ViolatedBy(r *Replica, g *Ghost) (bad contract.PropSet) {
+func ViolatedBy(r *Replica, g *Ghost) contract.PropSet {
+	bad := checkLog(r, g)
+	if r.LogStart > 0 || len(r.Snapshots.All()) > 0 { // the others hold trivially without snapshots
+		bad.First |= checkSnapshots(r, g)
+	}
+	return bad
+}
+
+// checkLog returns the invariants that one replica violates, except for those of snapshots.
+func checkLog(r *Replica, g *Ghost) (bad contract.PropSet) {
 	bad.More |= HighWatermarkExposed.If(!highWatermarkExposed(r, g))
 	bad.First |= CommittedStable.If(!committedStable(r, g))
 	bad.First |= LeaderCompleteness.If(!leaderCompleteness(r, g))
 	bad.First |= StateMachineSafety.If(!agreesWithExposed(r, g))
 	bad.First |= UniqueEpochOffset.If(!uniqueEpochOffset(r, g))
-	// The others hold trivially without voter sets and snapshots.
+	// The others hold trivially without voter sets.
 	if _, at := r.Log.lastVoters(); at != Unknown || r.Voters != 0 {
 		bad.First |= checkVoters(r, g)
-	}
-	if r.LogStart > 0 || len(r.Snapshots.All()) > 0 {
-		bad.First |= checkSnapshots(r, g)
 	}
 	return bad
 }

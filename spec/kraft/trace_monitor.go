@@ -10,6 +10,9 @@ type Monitor struct {
 	// watermark. Before that, a message may still carry a high watermark that was exposed before the history began,
 	// and a log may have changes of the voters that were committed then.
 	resumedIn Epoch
+	// committed has, for each replica, the last long list of snapshots that were all whole and committed. They
+	// stay so, since the exposed records only grow.
+	committed [MaxReplicas]*[]Snapshot
 }
 
 // NewMonitor returns a monitor for a run of any length, in which no replica has started.
@@ -18,6 +21,7 @@ func NewMonitor() Monitor { return Monitor{Ghost: NewLargeGhost()} }
 // Resume starts the history in the middle of a run, as [Ghost.Resume] does.
 func (m *Monitor) Resume(replicas []*Replica) {
 	m.Ghost.Resume(replicas)
+	clear(m.committed[:])
 	for _, r := range replicas {
 		m.resumedIn = max(m.resumedIn, r.Election.Epoch)
 	}
@@ -65,7 +69,7 @@ func (m *Monitor) checkHistory(move *Move, cut *Cut, changed bool) (bad contract
 	}
 	for _, r := range cut.Replicas {
 		if grew || changed && r == now {
-			bad = bad.Or(ViolatedBy(r, &m.Ghost))
+			bad = bad.Or(m.violatedBy(r))
 		}
 	}
 	if now.Role == Leader && now.HighWatermark > 0 && now.Election.Epoch >= m.resumedIn {
@@ -74,6 +78,40 @@ func (m *Monitor) checkHistory(move *Move, cut *Cut, changed bool) (bad contract
 	bad.More &^= HighWatermarkExposed.If(m.resumedIn > 0)
 	bad.First &^= OneChange.If(m.resumedIn > 0)
 	return bad
+}
+
+// violatedBy returns the same as [ViolatedBy], without a look-up for each snapshot of a correct replica.
+func (m *Monitor) violatedBy(r *Replica) contract.PropSet {
+	if r.Snapshots.more == nil || !m.snapshotsCommitted(r) {
+		return ViolatedBy(r, &m.Ghost)
+	}
+	// Committed snapshots fit every log that has the exposed records from their first end to their last.
+	if r.Snapshots.First().End < max(r.LogStart, 1) || CommonPrefix(&r.Log, &m.Exposed) < r.Snapshots.Latest().End {
+		return ViolatedBy(r, &m.Ghost)
+	}
+	return checkLog(r, &m.Ghost)
+}
+
+// snapshotsCommitted reports whether all of a long list of snapshots are whole and committed. It checks only the new ones.
+func (m *Monitor) snapshotsCommitted(r *Replica) bool {
+	last := &m.committed[r.ID.Index()]
+	if *last == r.Snapshots.more {
+		return true
+	}
+	var known []Snapshot
+	if *last != nil {
+		known = **last
+	}
+	for _, s := range r.Snapshots.All() {
+		for len(known) > 0 && known[0].End < s.End {
+			known = known[1:]
+		}
+		if isNew := len(known) == 0 || known[0] != s; isNew && !(snapshotWhole(s) && snapshotCommitted(s, &m.Ghost)) {
+			return false
+		}
+	}
+	*last = r.Snapshots.more
+	return true
 }
 
 // changesOutline reports whether the move may have changed a field that invariants read (see outline).

@@ -57,3 +57,52 @@ func TestResumedMonitorWaitsForALeader(t *testing.T) {
 	require.Empty(t, commit(leader, 2))
 	require.Equal(t, []string{"HighWatermarkExposed"}, commit(follower, 3))
 }
+
+// The monitor remembers which snapshots it has checked. Each fault comes after that.
+func TestMonitorReportsOneBadSnapshotAmongMany(t *testing.T) {
+	hold := func(s kraft.Snapshot) func(*kraft.Replica) { return func(r *kraft.Replica) { r.Hold(s) } }
+	for name, c := range map[string]struct {
+		fault func(*kraft.Replica)
+		want  []string
+	}{
+		"none":                {hold(kraft.Snapshot{End: 25, Epoch: 1}), nil},
+		"lacks a record":      {hold(kraft.Snapshot{End: 25, Epoch: 1, Lacks: 1}), []string{"SnapshotWhole"}},
+		"has a checked name":  {hold(kraft.Snapshot{End: 30, Epoch: 1, Lacks: 1}), []string{"SnapshotWhole"}},
+		"has another epoch":   {hold(kraft.Snapshot{End: 25, Epoch: 2}), []string{"LogContiguity", "SnapshotCommitted"}},
+		"is not committed":    {hold(kraft.Snapshot{End: 95, Epoch: 1}), []string{"SnapshotCommitted"}},
+		"below the log start": {func(r *kraft.Replica) { r.LogStart = 15 }, []string{"LogContiguity"}},
+		"all below the start": {func(r *kraft.Replica) { r.LogStart = 65 }, []string{"SnapshotCovers", "LogContiguity"}},
+		"log is truncated":    {func(r *kraft.Replica) { r.Log.TruncateTo(55) }, []string{"LogContiguity"}},
+		"log is replaced": {func(r *kraft.Replica) {
+			r.Log.TruncateTo(55)
+			r.Log.Append(kraft.Run{Count: 45, Epoch: 2, Origin: kraft.ReplicaB})
+		}, []string{"UniqueEpochOffset", "LogContiguity"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			cut := &kraft.Cut{Quorum: kraft.Quorum{Voters: kraft.All(2)}}
+			for _, id := range []kraft.ID{kraft.ReplicaA, kraft.ReplicaB} {
+				r := kraft.NewLargeReplica(id, kraft.PreVote)
+				r.Role, r.Election = kraft.Follower, kraft.Election{Epoch: 1, Leader: kraft.ReplicaA}
+				r.Log.Append(kraft.Run{Count: 100, Epoch: 1, Origin: kraft.ReplicaA})
+				r.Disk = r.Log
+				cut.Replicas = append(cut.Replicas, &r)
+			}
+			leader, follower := cut.Replicas[0], cut.Replicas[1]
+			leader.Role, leader.HighWatermark = kraft.Leader, 70
+			for end := kraft.Offset(10); end <= 60; end += 10 {
+				follower.Hold(kraft.Snapshot{End: end, Epoch: 1})
+			}
+			monitor := kraft.NewMonitor()
+			monitor.Resume(cut.Replicas)
+			commit := func() []string {
+				old := *leader
+				leader.HighWatermark++
+				return kraft.PropertyNames(monitor.Step(&kraft.Move{Action: kraft.ActionFlush, Old: &old, Now: leader}, cut))
+			}
+			require.Empty(t, commit())
+			c.fault(follower)
+			require.ElementsMatch(t, c.want, commit())
+			require.ElementsMatch(t, c.want, commit(), "a fault is not remembered as checked")
+		})
+	}
+}

@@ -227,14 +227,16 @@ func (ws *Engine) attachLog(r *kraft.Replica, n int, earlier []int, c *step.Comp
 		}
 		ws.addPrefix(r, kraft.Offset(s.LogStart), epoch, earlier)
 	}
+	runs := make([]kraft.Run, 0, len(a.Log))
 	for _, run := range a.Log {
 		if kraft.Epoch(run.Epoch) < epoch || run.Epoch < 1 || run.Epoch > s.Epoch {
 			c.Differ("attach.log", fmt.Sprintf("epochs that ascend from %d to %d at most", max(1, epoch), s.Epoch), step.RunsText(a.Log))
 			return
 		}
 		epoch = kraft.Epoch(run.Epoch)
-		r.Log.Append(ws.runOf(run))
+		runs = append(runs, ws.runOf(run))
 	}
+	r.Log.AppendRuns(runs)
 	step.Same(c, "attach.log: its end, to state.logEnd", int64(r.Log.End()), s.LogEnd)
 	if s.Flushed > s.LogEnd || s.Flushed < s.LogStart {
 		c.Differ("state.flushed", fmt.Sprintf("from the log start %d to the log end %d", s.LogStart, s.LogEnd), fmt.Sprint(s.Flushed))

@@ -5,13 +5,14 @@ import "github.com/quorate/quorate/spec/kraft"
 // plain appends records to a log, without the details that a recording does not show: their leader, and the mark of an
 // upgrade. Equal records then look alike, however the engine learned of them.
 func plain(log, records kraft.Log) kraft.Log {
-	for _, run := range records.Runs() {
-		run.Origin = kraft.Nobody
-		if run.Kind == kraft.KRaftVersion {
-			run.Voters = 0
+	runs := append(make([]kraft.Run, 0, 4), records.Runs()...) // a few stay on the stack
+	for i := range runs {
+		runs[i].Origin = kraft.Nobody
+		if runs[i].Kind == kraft.KRaftVersion {
+			runs[i].Voters = 0
 		}
-		log.Append(run)
 	}
+	log.AppendRuns(runs)
 	return log
 }
 
