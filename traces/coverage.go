@@ -34,10 +34,11 @@ func (v *validator) addCoverage(s *Stats) {
 	slices.Sort(s.MissingVoters)
 }
 
-// What [Options].Without may list beside the ids of voters.
+// What [Options].Without may list beside the ids of nodes.
 const (
-	SharedKey = "key" // a key with which the nodes' data can be compared
-	LogEnd    = "end" // the end of a log of Kafka, on which events of other nodes depend
+	SharedKey = "key"   // a key with which the nodes' data can be compared
+	LogEnd    = "end"   // the end of a log of Kafka, on which events of other nodes depend
+	AllLines  = "lines" // a meaning for each line of the protocol's classes in Kafka's logs
 )
 
 // Lacking says in one line what a run lacks for a verdict, and what to do about it. It returns "" if the run lacks only what the
@@ -58,7 +59,21 @@ func (s *Stats) Lacking(opt Options) string {
 		without = append(without, SharedKey)
 		problems = append(problems, "the nodes' data was not compared (record with one quorate.trace.key.file or TraceKey)")
 	}
-	if run := opt.Run; run != nil && run.Kafka != nil && run.Kafka.EndsEarly && !slices.Contains(opt.Without, LogEnd) {
+	var kafka Kafka
+	if opt.Run != nil && opt.Run.Kafka != nil {
+		kafka = *opt.Run.Kafka
+	}
+	for _, id := range kafka.LeftOut {
+		if name := fmt.Sprint(id); !slices.Contains(s.MissingVoters, id) && !slices.Contains(opt.Without, name) {
+			without = append(without, name)
+			problems = append(problems, fmt.Sprintf("the log of node %d could not be used (give all of it at TRACE, or none of it)", id))
+		}
+	}
+	if kafka.UnknownLines > 0 && !slices.Contains(opt.Without, AllLines) {
+		without = append(without, AllLines)
+		problems = append(problems, fmt.Sprintf("%d unrecognized lines of the protocol's classes were skipped (see whether they report a step)", kafka.UnknownLines))
+	}
+	if kafka.EndsEarly && !slices.Contains(opt.Without, LogEnd) {
 		without = append(without, LogEnd)
 		problems = append(problems, "a log ends before events of other nodes, which were left out (copy it again)")
 	}

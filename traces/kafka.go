@@ -20,6 +20,10 @@ type Kafka struct {
 	NewDisks map[int32]int32 `json:"newDisks,omitempty"`
 	// EndsEarly is set if the last events of some nodes were left out, because a log ends before what they depend on.
 	EndsEarly bool `json:"endsEarly,omitempty"`
+	// LeftOut lists the nodes whose logs were given, but could not be used.
+	LeftOut []int32 `json:"leftOut,omitempty"`
+	// UnknownLines counts the lines of the protocol's classes that were not understood. Each may stand for a step.
+	UnknownLines int `json:"unknownLines,omitempty"`
 	// Undecided is set if a known bug may have occurred without appearing in the logs. The run is then not accepted.
 	Undecided *Doubt `json:"undecided,omitempty"`
 }

@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -75,4 +76,34 @@ func TestKafkaLogThatEndsEarly(t *testing.T) {
 	require.Contains(t, out, "-without end accepts that")
 	code, out = traceCheck(t, append([]string{"-without", "end"}, args...)...)
 	require.Equal(t, exitHolds, code, out)
+}
+
+func TestKafkaLogsWithUncheckedParts(t *testing.T) {
+	lines, err := ndjson.Open("../../traces/kafkalog/testdata/hosted/faults.log.zst")
+	require.NoError(t, err)
+	defer lines.Close()
+	data, err := io.ReadAll(lines)
+	require.NoError(t, err)
+	var brokerAtInfo strings.Builder
+	for line := range strings.Lines(string(data)) {
+		if !strings.Contains(line, "RaftManager id=4]") || !strings.Contains(line, "TRACE") {
+			brokerAtInfo.WriteString(line)
+		}
+	}
+	for lack, text := range map[string]string{
+		"lines": strings.Replace(string(data), "Registered the listener", "Dismissed every listener", 1),
+		"4":     brokerAtInfo.String(),
+	} {
+		file, dir := filepath.Join(t.TempDir(), "raft.log"), t.TempDir()
+		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
+		code, _, stderr := quorate("trace", "import", "kafka-log", "-o", dir, file)
+		require.Equal(t, exitHolds, code, stderr)
+		for _, args := range [][]string{{dir}, {"-kafka-log", file}} {
+			code, out := traceCheck(t, args...)
+			require.Equal(t, exitLimit, code, out)
+			require.Contains(t, out, "-without "+lack+" accepts that")
+			code, out = traceCheck(t, append([]string{"-without", lack}, args...)...)
+			require.Equal(t, exitHolds, code, out)
+		}
+	}
 }

@@ -53,7 +53,7 @@ func TestTraceCommandsTakeRecordings(t *testing.T) {
 		{"check -run ../../traces/recorded/seed-3/run.json GOOD", exitHolds, "--run does not apply"},
 		{"check -hidden 2 GOOD", exitHolds, "--hidden does not apply to the events"},
 		{"check -each -follow GOOD OTHER", exitUsage, "no --each"},
-		{"check -without node3 GOOD", exitUsage, "want the id of a voter, key or end"},
+		{"check -without node3 GOOD", exitUsage, "want the id of a node, key, end or lines"},
 		{"lines GOOD", exitHolds, `"segment":{"node":3`},
 		{"lines UNREAD", exitLimit, "left out: UNREAD/host4.tar"},
 		{"shrink -o OUT/none GOOD", exitViolated, "nothing to shrink"},

@@ -60,8 +60,8 @@ func TestKafkaTrace(t *testing.T) {
 	}
 	program, err := quorate()
 	require.NoError(t, err)
-	// The processes are not stopped at the same moment.
-	out, err := exec.Command(program, append([]string{"trace", "check", "-without", "end", "-kafka-log"}, logs...)...).CombinedOutput()
+	// The processes are not stopped at the same moment, and a release may have lines that the stored logs lack.
+	out, err := exec.Command(program, append([]string{"trace", "check", "-without", "end,lines", "-kafka-log"}, logs...)...).CombinedOutput()
 	t.Logf("%s", out)
 	require.NoError(t, err)
 	require.Contains(t, string(out), "accepted")

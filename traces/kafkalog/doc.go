@@ -20,5 +20,5 @@
 // behind bootstrap servers (address.go).
 //
 // A malformed line of a known kind is an error that names the file and the line. Lines that do not
-// concern the protocol are skipped, and those of unknown kinds are counted ([Log].Unknown).
+// concern the protocol are skipped, and those of unknown kinds are counted ([Log].Unknown), which withholds the verdict.
 package kafkalog

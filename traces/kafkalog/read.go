@@ -168,9 +168,9 @@ func (r *logReader) end(f *logline.File, lines int64) {
 
 func sorted(nodes map[int32]*node) []int32 { return slices.Sorted(maps.Keys(nodes)) }
 
-// leaveOut removes the nodes whose logs are unusable. It removes voters only if at least one voter remains, and
-// returns an error if nothing can be validated.
-func (log *Log) leaveOut(nodes map[int32]*node) error {
+// leaveOut removes the nodes whose logs are unusable. It removes voters only if at least one voter remains. It
+// returns their ids, or an error if nothing can be validated.
+func (log *Log) leaveOut(nodes map[int32]*node) (ids []int32, _ error) {
 	usable := false // whether any voter's log is usable
 	for id, n := range nodes {
 		usable = usable || n.traced && n.used == nil && !n.observed(id)
@@ -183,13 +183,13 @@ func (log *Log) leaveOut(nodes map[int32]*node) error {
 		switch {
 		case err == nil:
 		case !usable:
-			return err
+			return nil, err
 		default:
-			log.LeftOut = append(log.LeftOut, err)
+			log.LeftOut, ids = append(log.LeftOut, err), append(ids, id)
 			delete(nodes, id)
 		}
 	}
-	return nil
+	return ids, nil
 }
 
 // Inputs returns the nodes' traces, with line numbers that refer to the logs.

@@ -16,7 +16,8 @@ import (
 
 // finish ends all events, matches requests, and describes the run.
 func (log *Log) finish(nodes map[int32]*node) error {
-	if err := log.leaveOut(nodes); err != nil {
+	leftOut, err := log.leaveOut(nodes)
+	if err != nil {
 		return err
 	}
 	var pending error
@@ -55,7 +56,10 @@ func (log *Log) finish(nodes map[int32]*node) error {
 	if err := log.checkLeaders(nodes, q); err != nil {
 		return err
 	}
-	log.Run.Kafka, log.nodes = &traces.Kafka{Release: "3.9", EndsEarly: len(tails) > 0}, map[int32]*node{}
+	log.Run.Kafka, log.nodes = &traces.Kafka{Release: "3.9", EndsEarly: len(tails) > 0, LeftOut: leftOut}, map[int32]*node{}
+	for _, u := range log.Unknown {
+		log.Run.Kafka.UnknownLines += u.Count
+	}
 	for _, id := range sorted(nodes) {
 		n := nodes[id]
 		if n.preVote { // assume that all nodes run the same release
