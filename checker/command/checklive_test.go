@@ -1,9 +1,12 @@
 package command
 
 import (
+	"strings"
 	"testing"
 
+	"github.com/spf13/cobra"
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/checker/model"
 	"github.com/quorate/quorate/checker/module"
@@ -48,5 +51,34 @@ func TestCheckIncludesLiveness(t *testing.T) {
 		if code != Holds {
 			assert.NotRegexp(t, `"status":"holds"|: holds`, out, c.args)
 		}
+	}
+}
+
+// soleRank is a cluster of one process.
+type soleRank struct{}
+
+func (soleRank) Rank() int                                { return 0 }
+func (soleRank) Size() int                                { return 1 }
+func (soleRank) Exchange(send [][]byte) ([][]byte, error) { return send, nil }
+
+func TestDistributedCheckIncludesLiveness(t *testing.T) {
+	p := &Program{Name: "p", Modules: []*module.Module{model.Module(queue)}}
+	for set, want := range map[string]Verdict{"left=0": Holds, "left=1": Violated} {
+		f, models := p.flags()
+		cmd := &cobra.Command{PreRunE: f.check, RunE: func(cmd *cobra.Command, _ []string) error {
+			f.cluster = soleRank{}
+			list, err := models.choose(f.variant())
+			require.NoError(t, err)
+			code, err := checkOne(cmd, list[0], f, &checkFlags{}, f.options(cmd))
+			assert.Equal(t, want, code, set)
+			return err
+		}}
+		f.register(cmd)
+		models.register(cmd, "")
+		var out strings.Builder
+		cmd.SetOut(&out)
+		cmd.SetArgs([]string{"--model", "queue", "--set", set})
+		require.NoError(t, cmd.ExecuteContext(t.Context()))
+		assert.Contains(t, out.String(), "Drains")
 	}
 }

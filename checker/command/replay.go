@@ -38,8 +38,8 @@ The files may instead be JSON lines from slog, zap, zerolog or logrus, one file 
 process or one combined file. A line whose "msg" names an action is a step, and its other keys are
 compared with the step's argument ("arg") and with the state after it.
 
-Exits with 0 if the trace is accepted, even if it violates a property (which is
-reported), with 1 if it is rejected, and with 3 if there is no verdict.`,
+Exits with 0 if the trace is accepted and violates no property, with 1 if it is rejected
+or violates one, and with 3 if there is no verdict.`,
 		Example: p.example("replay", "FILE.itf.json -model MODEL"),
 		Args:    cobra.MinimumNArgs(1),
 		PreRunE: f.check,
@@ -112,7 +112,7 @@ func (f *runFlags) writeReplayed(r *ask.Replayed) error {
 	if err := f.output.show(r, drawn, r.WriteText); err != nil {
 		return err
 	}
-	if r.Accepted {
+	if r.Accepted && len(r.Violated) == 0 {
 		return f.output.End(Holds)
 	}
 	return f.output.End(Violated)

@@ -51,7 +51,11 @@ election and bootstrap with them, and print the verdict on each safety property.
 For a known violation that these models miss, it names the script that shows it on Kafka's code.
 To search other models, pass -release to quorate check or quorate simulate.
 
-Exit codes: 0 all properties hold, 1 one is violated or known to be false in Kafka, 2 a wrong argument.`,
+A property is "not tested" if its rules are not those of the release, or were not compared
+with Kafka's, or if -model leaves out the models that test it.
+
+Exit codes: 0 all tested properties hold, 1 one is violated or known to be false in Kafka,
+2 a wrong argument.`,
 		Example: `  quorate kafka check 4.4
   quorate kafka check 4.4 -model truncation-flush -bugs=false`,
 		Args: one("kafka check: name one release, such as 4.1"),

@@ -33,7 +33,8 @@ its segments (.log) and snapshots (.checkpoint), which may be compressed with gz
 or zstd. The copies of several nodes are compared.
 
 Exit codes: 0 accepted, 1 a rule is broken or committed records are lost, 2 no log, or a
-damaged or unreadable file, 3 no verdict: records are missing, and no snapshot replaces them.`,
+damaged or unreadable file, 3 no verdict: records are missing and no snapshot replaces them,
+or they are of a newer Kafka.`,
 		Example: `  quorate metadata check /var/lib/kafka/data
   quorate metadata check -format html -o cluster.html controller-1 controller-2 controller-3`,
 		Args: some("metadata check: no log given: name the __cluster_metadata-0 directory of a controller or broker, or a parent directory"),
@@ -57,6 +58,9 @@ damaged or unreadable file, 3 no verdict: records are missing, and no snapshot r
 				return errors.New(r.Unread[0])
 			case len(r.Unchecked) > 0:
 				fmt.Fprintln(cmd.ErrOrStderr(), "quorate: no verdict: add the missing segments, or a snapshot that replaces them")
+				return command.Limit
+			case r.Newer:
+				fmt.Fprintln(cmd.ErrOrStderr(), "quorate: no verdict: the log has records of a newer Kafka: use a version of quorate that knows them")
 				return command.Limit
 			}
 			return nil

@@ -5,10 +5,14 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/kafka/records"
 )
 
 // Without its first batch and without a snapshot, a log that breaks the rules shows no violation. That must not be a pass.
@@ -25,4 +29,16 @@ func TestMetadataLogWithoutItsStart(t *testing.T) {
 	code, stdout, stderr = quorate("metadata", "check", segment)
 	assert.Equal(t, exitLimit, code, stdout+stderr)
 	assert.Contains(t, stderr, "add the missing segments, or a snapshot")
+}
+
+func TestMetadataLogOfNewerKafka(t *testing.T) {
+	known := records.AppendBatch(nil, records.Batch{Epoch: 1}, records.Append(nil, &records.NoOpRecord{}, 0))
+	newer := records.AppendBatch(slices.Clone(known), records.Batch{Base: 1, Epoch: 1}, []byte{1, 77, 0})
+	for want, log := range map[int][]byte{exitHolds: known, exitLimit: newer} {
+		segment := filepath.Join(t.TempDir(), "00000000000000000000.log")
+		require.NoError(t, os.WriteFile(segment, log, 0o644))
+		code, stdout, stderr := quorate("metadata", "check", segment)
+		assert.Equal(t, want, code, stdout+stderr)
+		assert.Equal(t, want == exitHolds, strings.Contains(stdout, "accepted"), stdout)
+	}
 }

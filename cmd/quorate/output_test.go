@@ -17,8 +17,8 @@ import (
 	"github.com/quorate/quorate/internal/shared/cmdline"
 )
 
-// An exported counterexample is accepted with the mutation. Without the mutation, it is accepted only up to the
-// first mutated step.
+// An exported counterexample is accepted with the mutation, and fails for its violation. Without the mutation, it is
+// accepted only up to the first mutated step.
 func TestReplayOfCounterexamples(t *testing.T) {
 	for _, c := range []struct{ model, mutation, leaves string }{
 		{"figure8", "KAFKA-12619", "rejected at state 15"},
@@ -30,7 +30,7 @@ func TestReplayOfCounterexamples(t *testing.T) {
 		require.Equal(t, exitViolated, code, stderr)
 		assert.Contains(t, stderr, "wrote "+file)
 		code, stdout, stderr := quorate("replay", file, "-model", c.model, "-mutate", c.mutation)
-		assert.Equal(t, exitHolds, code, stderr)
+		assert.Equal(t, exitViolated, code, stderr)
 		assert.Contains(t, stdout, ": accepted, ")
 		assert.Regexp(t, `state \d+ violates`, stdout)
 		code, stdout, stderr = quorate("replay", file, "-model", c.model)

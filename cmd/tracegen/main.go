@@ -96,7 +96,7 @@ skipped and reported.`,
 		Use: "tracegen",
 		Long: `Record runs of the implementation, for quorate trace check and quorate history check.
 
-Exit codes: 0 all runs passed, 1 a run violated a property, 2 usage or I/O error,
+Exit codes: 0 all runs passed, 1 a run violated a property or has no verdict, 2 usage or I/O error,
 3 interrupted (only sim -programs and sim -check -json).`,
 		Example:       "  tracegen sim -seeds 1-20 -out out/sim\n  tracegen run -nodes 3 -seconds 10 -out out/run",
 		SilenceErrors: true,

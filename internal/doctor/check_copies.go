@@ -174,7 +174,7 @@ func (c *checker) checkEpochs() {
 	}
 }
 
-// checkRules reports the records that break a rule, and notes those that could not be checked or that show a known bug.
+// checkRules reports the records that break a rule or could not be checked, and notes those that show a known bug.
 func (c *checker) checkRules() {
 	m := c.copies
 	describe := func(v metadatalog.Violation) string {
@@ -201,5 +201,13 @@ func (c *checker) checkRules() {
 	}
 	for _, u := range m.Unknown {
 		c.note("Not checked, from offset %d of the metadata log: %s", u.First, u.What)
+	}
+	switch {
+	case len(m.Unchecked) > 0:
+		c.unknown(m.Unchecked[0], "the missing segments of the metadata log, or a snapshot that replaces them")
+		c.current.Required = true
+	case m.Newer:
+		c.unknown("the metadata log has records of a newer Kafka", "a version of quorate that knows those records")
+		c.current.Required = true
 	}
 }

@@ -57,8 +57,8 @@ func (c *checker) disksMatch() {
 		}
 		report(diagnosis.LostPartition, n.lost, "%s has lost messages of partitions for which it counts as in sync%s")
 		report(diagnosis.LostPartition, n.damaged, "%s has damaged segments, whose messages consumers cannot read%s")
-		for _, l := range n.damagedFollowers {
-			c.note("A follower's copy of %s is damaged, and must not become the leader: %s", l.name, l.evidence)
+		if f := report(diagnosis.LostPartition, n.damagedFollowers, "%s has damaged segments of partitions that it follows, and must not lead them%s"); f != nil {
+			f.Advice = "Check that the leader's copy is intact. Then reassign each partition away from this broker, and back, so that it fetches the messages again."
 		}
 	}
 	switch {
@@ -66,7 +66,8 @@ func (c *checker) disksMatch() {
 	case c.survey != nil && c.survey.Partitions > 0 && c.unreadSegments == 0:
 		c.holds("%s on disk", count(c.survey.Partitions, "partition"))
 	case c.survey != nil && c.survey.Partitions > 0:
-		c.holds("%s on disk, with %s whose checksums were not read", count(c.survey.Partitions, "partition"), count(c.unreadSegments, "segment"))
+		c.unknown(fmt.Sprintf("%s on disk, with %s whose checksums were not read", count(c.survey.Partitions, "partition"), count(c.unreadSegments, "segment")),
+			"the result of kafka-dump-log.sh for the largest segments")
 	default:
 		c.unknown("no input reports a failed directory, but the partitions on disk were not compared", "the brokers' log directories")
 	}

@@ -116,7 +116,7 @@ func TestFiles(t *testing.T) {
 		"a stray partition":               {func(d disks) { d.addPartition(4, "t-0", records.UUID{0: 8}) }, "stray-partition [4]", "disks"},
 		"a partition that was set aside":  {func(d disks) { d.addPartition(4, "t-0.0f-stray", records.UUID{0: 8}) }, "stray-partition [4]", "disks"},
 		"a damaged leader":                {func(d disks) { d.flip("d4/" + offsetsTopic + "-0" + firstSegment) }, "lost-partition [4]", "disks"},
-		"a damaged follower":              {func(d disks) { d.flip("d5/" + offsetsTopic + "-0" + firstSegment) }, "healthy", ""},
+		"a damaged follower":              {func(d disks) { d.flip("d5/" + offsetsTopic + "-0" + firstSegment) }, "lost-partition [5]", "disks"},
 		"another protocol in a file only": {func(d disks) { d.replace("2.properties", "C:PLAINTEXT", "C:SSL") }, "healthy", ""},
 		"another protocol on a node that is missed": {func(d disks) {
 			d.replace("2.properties", "C:PLAINTEXT", "C:SSL")
@@ -158,4 +158,29 @@ func TestOnlyAddressDrops(t *testing.T) {
 	d := newDisks(newScene("1, 2, 3"))
 	d.setLog(1000, history(netip.MustParseAddrPort(l.Addr().String()).Port()), 1, 2, 3, 4, 5)
 	expect(t, examineLive(t, d, &Probe{Brokers: []string{l.Addr().String()}, Timeout: time.Minute}), "unreachable [4]", "brokers-reachable")
+}
+
+// Records that could not be checked leave no verdict, although the nodes run.
+func TestUncheckedMetadata(t *testing.T) {
+	noOp := records.Append(nil, &records.NoOpRecord{}, 0)
+	for says, c := range map[string]struct {
+		base   int64
+		record []byte
+	}{"no snapshot": {12, noOp}, "a newer Kafka": {0, []byte{1, 77, 0}}} {
+		files := newScene("1, 2, 3").files()
+		files[fmt.Sprintf("%020d.log", c.base)] = string(records.AppendBatch(nil, records.Batch{Base: c.base, Epoch: 1, Time: 2000}, c.record))
+		r := examine(t, files)
+		expect(t, r, "unknown", "copies")
+		require.Contains(t, r.Summary, says)
+	}
+}
+
+func TestUnreadSegmentsDoNotHold(t *testing.T) {
+	r := examine(t, newDisks(newScene("1, 2, 3")))
+	r.cluster.unreadSegments = 1
+	c := newChecker(r)
+	c.current = &Property{}
+	c.disksMatch()
+	require.Equal(t, Unknown, c.current.Status)
+	require.Contains(t, r.notExamined(), "the messages in 1 segment")
 }

@@ -38,7 +38,7 @@ func (r *Report) readMetadata(files []bundle.File) {
 		return
 	}
 	c := r.cluster
-	c.copies, r.Copies, r.Notes = m, m.Copies, append(r.Notes, m.Unchecked...)
+	c.copies, r.Copies = m, m.Copies
 	c.readFloors(files)
 	clusters := map[string]bool{"": true}
 	for _, own := range m.Copies {

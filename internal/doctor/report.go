@@ -106,6 +106,9 @@ func (r *Report) notExamined() (all []string) {
 	if len(r.Copies) == 0 {
 		all = append(all, "the metadata files")
 	}
+	if n := r.cluster.unreadSegments; n > 0 {
+		all = append(all, "the messages in "+count(n, "segment"))
+	}
 	return append(all, "producing and consuming", "consumer groups", "clients' settings and permissions", "retention", "free space", "performance")
 }
 

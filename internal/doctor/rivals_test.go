@@ -61,6 +61,8 @@ func TestTwoLoggedLeadersAndOneAddress(t *testing.T) {
 	r := examineLive(t, map[string]string{"a.log": leads(0), "b.log": leads(30)}, probe)
 	expect(t, r, "unknown", "leader")
 	assert.Contains(t, r.Summary, "has won the same epoch")
+	assert.Contains(t, r.Bring[0], "if one has ended, the input without its log")
+	expect(t, examineLive(t, map[string]string{"b.log": leads(30)}, probe), "healthy", "")
 }
 
 func TestTwoLeadersWithOtherIDs(t *testing.T) {

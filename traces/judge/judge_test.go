@@ -158,3 +158,10 @@ func TestInstallThatOnlyARestartShows(t *testing.T) {
 	require.NoError(t, report.Broken())
 	require.Equal(t, 1, report.Traces.Stats.Hidden["InstallSnapshot"])
 }
+
+func TestUndecidedHistoryIsBroken(t *testing.T) {
+	r := judge.Report{Clients: &history.Report{Verdict: linear.Undecided, Why: "the clock is too coarse"}}
+	assert.NoError(t, r.Broken(), "no operation was answered")
+	r.Clients.Stats.Known = 1
+	assert.EqualError(t, r.Broken(), "history has no verdict: the clock is too coarse")
+}

@@ -246,6 +246,7 @@ func TestFromZooKeeper(t *testing.T) {
 	assert.Empty(t, r.Violations)
 	require.Len(t, r.Unknown, 1)
 	assert.Contains(t, r.Unknown[0].What, "moved from ZooKeeper")
+	assert.False(t, r.Newer)
 }
 
 // TestSnapshots checks that a log with a deleted prefix continues from a snapshot, and that later snapshots must
@@ -443,4 +444,13 @@ func TestReorderedISRMustBeEligible(t *testing.T) {
 	violations := checked(t, three().op(stopping, change(noChange, 1, 3, 2))).Violations
 	require.Len(t, violations, 1)
 	require.Contains(t, violations[0].Says, "it changes nothing")
+}
+
+func TestClusterIDIsKnown(t *testing.T) {
+	id := records.Append(nil, &records.ClusterIDRecord{ClusterID: "a"}, 0)
+	for record, newer := range map[string]bool{string(id): false, "\x01\x1e\x00\x02a\x00": false, "\x01\x1e\x00\x02a\x00\x07": true} {
+		r, err := Check(write(t, t.TempDir(), segment, records.AppendBatch(nil, records.Batch{Epoch: 1}, []byte(record))))
+		require.NoError(t, err)
+		assert.Equal(t, newer, r.Newer, "%q", record)
+	}
 }

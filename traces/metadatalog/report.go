@@ -68,6 +68,8 @@ type Report struct {
 	Weak       int         `json:"weak,omitempty"`
 	// Unknown counts the records and fields that this version does not recognize.
 	Unknown []Unknown `json:"unknown,omitempty"`
+	// Newer is set if some of those are of a newer Kafka, so that a later version could check them. The log then has no verdict.
+	Newer bool `json:"newer,omitempty"`
 
 	// Reached holds the goals of spec/designs/leadership that changes of partitions have reached.
 	Reached contract.Props `json:"-"`
@@ -179,6 +181,7 @@ func (r *Report) elected(id int32, at place) {
 
 // unknown counts a record or field that could not be decoded.
 func (r *Report) unknown(err error, offset int64) {
+	r.Newer = r.Newer || errors.Is(err, records.ErrUnknown)
 	what := err.Error()
 	for i := range r.Unknown {
 		if r.Unknown[i].What == what {

@@ -135,7 +135,7 @@ func (r *Report) WriteText(w io.Writer) error {
 		p.line("\nREJECTED: rules are broken %s", times(broken))
 		p.violations(r.Violations)
 		p.more(broken, len(r.Violations))
-	case r.Accepted() && len(r.Unchecked) == 0:
+	case r.Accepted() && len(r.Unchecked) == 0 && !r.Newer:
 		p.line("\naccepted: the log follows the controller's rules")
 	default:
 		p.line("\nNo rule is broken in the records of %s that could be checked", r.Checked)

@@ -85,7 +85,9 @@ func (j *validator) batch(b *records.Batch) error {
 			return false
 		}
 		if err != nil {
-			r.unknown(err, e.Offset)
+			if !isClusterID(e.Value) {
+				r.unknown(err, e.Offset)
+			}
 			if record == nil {
 				return true
 			}
@@ -532,4 +534,12 @@ func (j *validator) faults(p *partition, f, others leadership.Fault) {
 			j.violate(p, name, "%s", j.describe(p, leadership.Fault(1)<<i))
 		}
 	}
+}
+
+// isClusterID reports whether a record is kraftd's ClusterIdRecord, which Kafka's schemas lack and no rule concerns.
+func isClusterID(record []byte) bool {
+	const legacyType = 30 // at metadata.version 35
+	var r records.ClusterIDRecord
+	number, version, body, err := records.Frame(record)
+	return err == nil && (number == r.Type() || number == legacyType) && version == 0 && records.DecodeBody(body, &r, 0) == nil
 }

@@ -135,8 +135,8 @@ func TestResumeRefusesAnotherSearch(t *testing.T) {
 	}
 }
 
-// A property that was not checked in all states gets no verdict, no matter how often the search is resumed.
-func TestResumeSkipsAddedProperties(t *testing.T) {
+// A property that was not checked in all states gets no verdict, no matter how often the search is resumed. A pass covers it.
+func TestResumeWithAddedProperties(t *testing.T) {
 	first := contract.Property{Name: "First"}
 	second, third := contract.Property{Name: "Second", Added: true}, contract.Property{Name: "Third", Added: true}
 	run := func(opt Options, properties ...contract.Property) (checked []string, err error) {
@@ -154,15 +154,19 @@ func TestResumeSkipsAddedProperties(t *testing.T) {
 	want, err := run(Options{Checkpoint: dir, MaxDepth: 20}, first, second)
 	require.NoError(t, err)
 	require.Contains(t, want, "Second")
-	for _, depth := range []int{30, 0} {
+	for _, depth := range []int{30, 40} {
 		var notes strings.Builder
 		got, err := run(Options{Checkpoint: dir, Resume: dir, MaxDepth: depth, Notes: &notes}, first, second, third)
 		require.NoError(t, err)
 		assert.Equal(t, want, got)
-		assert.Equal(t, "Third is newer than the checkpoint, and is not checked\n", notes.String())
+		assert.Equal(t, "Third is newer than the checkpoint, so a pass will need another search from the start\n", notes.String())
 	}
 	_, err = run(Options{Resume: dir, Properties: []string{"Third"}}, first, second, third)
 	assert.ErrorContains(t, err, "belongs to a different search")
+
+	got, err := run(Options{Checkpoint: dir, Resume: dir}, first, second, third)
+	require.NoError(t, err)
+	assert.Contains(t, got, "Third")
 }
 
 // rehashedGrid is a grid with a different fingerprint function.

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"cmp"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -97,6 +98,10 @@ func correctionSince(info *contract.Info, stored identity) string {
 	return ""
 }
 
+// errNewProperties withholds the pass of a resumed search that has skipped properties. The search from the start comes only
+// then, so that the checkpoint still leads to a violation of the others, and a run with a limit does not replace it.
+var errNewProperties = errors.New("the checkpoint's states were not checked for the newer properties")
+
 // resume restores a checkpoint. The search is then in the same state as after nextLevel.
 func (s *search) resume() (more bool, err error) {
 	if err := s.peers.agree(s.restore(s.resumed)); err != nil {
@@ -120,7 +125,7 @@ func (s *search) restore(m *manifest) error {
 	}
 	if s.opt.Notes != nil {
 		for i := range each(s.skipped) {
-			fmt.Fprintf(s.opt.Notes, "%s is newer than the checkpoint, and is not checked\n", s.info.Properties[i].Name)
+			fmt.Fprintf(s.opt.Notes, "%s is newer than the checkpoint, so a pass will need another search from the start\n", s.info.Properties[i].Name)
 		}
 	}
 	s.count(m)

@@ -52,7 +52,7 @@ func TestResumeAfterEdits(t *testing.T) {
 		} else if assert.NoError(t, err, name) {
 			assert.Equal(t, want.Distinct, got.Distinct, name)
 			assert.Equal(t, want.Actions, got.Actions[:2], name)
-			assert.Len(t, got.Properties, len(want.Properties), name)
+			assert.Len(t, got.Properties, len((&editedGrid{g, c.edit}).Info().Properties), name)
 		}
 	}
 }

@@ -90,23 +90,27 @@ func TestUncheckedLogs(t *testing.T) {
 		{modeltest.Logs{Readers: logs(acquire, release)}, modeltest.ErrNoVerdict, `log1:1 has no "time"`},
 		{modeltest.Logs{Readers: logs(acquire, release), Unordered: true}, modeltest.ErrNoVerdict, "name no actor"},
 		{modeltest.Logs{Readers: logs(acquire, release), Unordered: true, Ignore: []string{"actor"}}, nil, ""},
+		{modeltest.Logs{Readers: logs(acquire)}, modeltest.ErrNoVerdict, "name no actor"},
+		{modeltest.Logs{Readers: logs(acquire), Ignore: []string{"actor"}}, nil, ""},
 		{modeltest.Logs{Readers: logs(timed, timed)}, modeltest.ErrNoVerdict, "the same time"},
 		{modeltest.Logs{Readers: logs(acquire, "")}, modeltest.ErrNoVerdict, "log2 has no events"},
 		{modeltest.Logs{Readers: logs(acquire, ""), AllowEmpty: true, Ignore: []string{"actor"}}, nil, ""},
 		{modeltest.Logs{Readers: logs(`{"msg":"Acquire","epoch":7}`)}, modeltest.ErrNoVerdict, "names a part of the state"},
 		{modeltest.Logs{Readers: logs(`{"msg":"Acquire","holder":7}`)}, modeltest.ErrNoVerdict, `misspelling of "holders"`},
 		{modeltest.Logs{Readers: logs(`{"msg":"Acquire","g":{"holders":7}}`)}, modeltest.ErrRejected, "holders = 1"},
-		{modeltest.Logs{Readers: logs(`{"msg":"Acquire","g":{"holders":7}}`), Ignore: []string{"g"}, Strict: true}, nil, ""},
+		{modeltest.Logs{Readers: logs(`{"msg":"Acquire","g":{"holders":7}}`), Ignore: []string{"g", "actor"}, Strict: true}, nil, ""},
 		{modeltest.Logs{Readers: logs(`{"msg":"Acquire","id":7}`), Strict: true}, modeltest.ErrNoVerdict, `"id" of Acquire`},
 		{modeltest.Logs{Readers: logs(`{"msg":"Acquire","actor":0}{"msg":"s","actor":1}`), Stutter: []string{"s"}}, nil, `"actor" was not compared in`},
-		{modeltest.Logs{Readers: logs(`{"msg":"Acquire","bytes":"AQI="}{"msg":"Rel`)}, nil, "cut off"},
+		{modeltest.Logs{Readers: logs(`{"msg":"Acquire","actor":0,"bytes":"AQI="}{"msg":"Rel`)}, nil, "cut off"},
 		{modeltest.Logs{Readers: logs(`{"msg":"Release","holders":1}`), Hidden: []string{"Acquire"}}, modeltest.ErrRejected, "violates Exclusive"},
 	} {
 		text, err := modeltest.Validate(t.Context(), lockModel(), c.logs)
 		require.Equal(t, c.err, err, text)
 		require.Contains(t, text, c.want)
 	}
-	synctest.Test(t, func(t *testing.T) { modeltest.Conform(t, lockModel(), modeltest.Logs{Readers: logs(acquire)}) })
+	synctest.Test(t, func(t *testing.T) {
+		modeltest.Conform(t, lockModel(), modeltest.Logs{Readers: logs(acquire), Ignore: []string{"actor"}})
+	})
 }
 
 // TestLogOracle compares Validate with a search of all merges, on random transition tables and logs. Action 0 is hidden.
