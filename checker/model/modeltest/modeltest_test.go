@@ -101,7 +101,7 @@ func TestValidate(t *testing.T) {
 		{modeltest.Logs{Readers: logs("\ufeff" + `{"msg":"put","id":7}{"msg":"hello"}{"msg":"Take","done":{"b":true}}`)}, nil, `no such field, view or argument: ["id"]`},
 		{modeltest.Logs{Readers: logs(`{"msg":"Put","job":"a"}{"msg":"Take","size":1}`)}, modeltest.ErrRejected, "Take gives size = 0, but the log has 1"},
 		{modeltest.Logs{Readers: logs(`{"msg":"Put","job":"a"}{"msg":"Put","queue":["b","a"]}`)}, modeltest.ErrRejected, "> log1:3"},
-		{modeltest.Logs{Readers: logs("\ufeff" + put + "\n\ufeff" + take)}, nil, "accepted: 2 events"},
+		{modeltest.Logs{Readers: logs("\ufeff" + put + "\n\ufeff" + strings.Replace(take, ":00Z", ":02Z", 1))}, nil, "accepted: 2 events"},
 		{modeltest.Logs{Readers: logs(take)}, modeltest.ErrRejected, "Take is not enabled. These are: Put"},
 		{modeltest.Logs{Readers: logs(take), Hidden: []string{"Put"}}, nil, "no value was compared"},
 		{modeltest.Logs{Readers: logs(take), Hidden: []string{"Put"}, MaxCandidates: 2}, modeltest.ErrNoVerdict, "more than 2 states"},
