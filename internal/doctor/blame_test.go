@@ -50,7 +50,7 @@ func TestBrokerThatNeverJoinedIsNoWitness(t *testing.T) {
 				if unresolved {
 					line = "Error connecting to node typo%[1]d:9093 (id: %[1]d rack: null)\njava.net.UnknownHostException: typo%[1]d"
 				}
-				s.at(second, 4, "WARN [RaftManager id=#] "+fmt.Sprintf(line, 1+second%n))
+				s.at(second, 4, "WARN [RaftManager id=#] %s", fmt.Sprintf(line, 1+second%n))
 			}
 			s.at(70, 4, "ERROR [BrokerLifecycleManager id=#] Shutting down because we were unable to register with the controller quorum.")
 			cause, text := outcome(t, examine(t, s.files()))
