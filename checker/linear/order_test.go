@@ -3,6 +3,7 @@ package linear
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"github.com/anishathalye/porcupine"
@@ -98,7 +99,14 @@ func TestManyOperationsOnOneKey(t *testing.T) {
 	res, err := CheckObject(ops, KeyValue(), Limits{Time: -1, Ops: 10_000})
 	require.NoError(t, err)
 	require.Equal(t, Linearizable, res.Verdict, res.Reason)
-	res, err = CheckObject(ops, KeyValue(), Limits{Time: -1, Ops: 10_000, Orders: 5})
+
+	// No order explains these reads, so the search must try others than its first.
+	end := slices.Max(clients)
+	for i := range int64(400) {
+		in := &KeyValueOp{Kind: Get, Value: fmt.Sprint(i % 2), There: true}
+		ops = append(ops, ObjectOp{Call: end + 2*i, Return: end + 2*i + 1, Input: in, Reads: true})
+	}
+	res, err = CheckObject(ops, KeyValue(), Limits{Time: -1, Ops: len(ops), Orders: 5})
 	require.NoError(t, err)
 	require.Equal(t, Undecided, res.Verdict)
 	require.Contains(t, res.Reason, "the search reached its limit of 5 partial orders")
