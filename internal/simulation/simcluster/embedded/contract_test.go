@@ -118,6 +118,7 @@ func TestEachPromiseToADiskMachineCanFail(t *testing.T) {
 			c.applyAt(1, append(c.command(), make([]byte, 6<<20)...))
 		},
 		"although it has neither led nor taken a backup": func(c caller) {
+			c.applyAt(1, c.command()) // the first state may be copied
 			c.view()()
 			time.Sleep(time.Minute)
 		},
