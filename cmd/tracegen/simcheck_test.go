@@ -74,7 +74,7 @@ func TestSimCheckFails(t *testing.T) {
 	code, _, again = tracegen(append(args, "-shrink", "0")...)
 	require.Equal(t, exitViolated, code)
 	require.Equal(t, shape(first[2]), shape(regexp.MustCompile(`tracegen: seed \d+: (.*)`).FindStringSubmatch(again)[1]))
-	code, printed, _ := tracegen(append(append([]string{"-script"}, slices.DeleteFunc(args, func(a string) bool { return a == "-check" })...), "-out", t.TempDir(), "-no-events")...)
+	code, printed, _ := tracegen(append(slices.DeleteFunc(args, func(a string) bool { return a == "-check" }), "-script", "-out", t.TempDir(), "-no-events")...)
 	require.Contains(t, []int{exitOK, exitViolated}, code) // the run may pass without trace validation
 	require.Len(t, script.FindAllString(printed, -1), number(3))
 }

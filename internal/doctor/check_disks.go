@@ -53,7 +53,7 @@ func (c *checker) disksMatch() {
 		report(diagnosis.DamagedFile, n.unidentified, "%s has partitions with a damaged partition.metadata%s")
 		if f := report(diagnosis.DamagedFile, n.unlabelled, "%s has partitions without a partition.metadata, which Kafka will set aside as stray%s"); f != nil {
 			f.Advice = "Their messages are still there. Before the broker starts, copy the file from another partition or replica of that topic, " +
-				"or write the two lines `version: 0` and `topic_id: ID` into it. Do so only if the topic has not been deleted and created again since."
+				"or write the two lines \"version: 0\" and \"topic_id: ID\" into it. Do so only if the topic has not been deleted and created again since."
 		}
 		report(diagnosis.LostPartition, n.lost, "%s has lost messages of partitions for which it counts as in sync%s")
 		report(diagnosis.LostPartition, n.damaged, "%s has damaged segments, whose messages consumers cannot read%s")

@@ -100,7 +100,7 @@ var core = []planted.Fault{
 		in("replica.go", "r.durable != now ||", "r.role != Candidate && r.durable != now ||"),
 	}},
 	{Name: "candidate-unflushed", What: "a candidate advertises unflushed records that it may lose", Edits: []planted.Edit{
-		in("election.go", "tally(r.nominee.votes) != undecided || !r.log.settled() {", "tally(r.nominee.votes) != undecided {"),
+		in("election.go", "!wantsAnswers || !r.log.settled() {", "!wantsAnswers {"),
 	}},
 	{Name: "leader-again", What: "a leader that restarts leads the same epoch again", Edits: []planted.Edit{
 		in("restart.go", "\t\tr.role = Resigned\n\t\tr.resigned = resignedState{acked: make([]bool, len(r.voters))}\n\t\tr.restartElectionTimerAlways()\n",

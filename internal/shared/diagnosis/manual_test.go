@@ -25,7 +25,8 @@ func TestReferencesToTheManual(t *testing.T) {
 	const root = "../../../"
 	pages, sections := 0, 0
 	for _, dir := range []string{
-		"internal/doctor", "internal/doctor/*", "traces/metadatalog", "impl/recovery", "internal/shared/leaderless", "impl/kraftd", "impl/node", "impl/node/internal/*",
+		"internal/doctor", "internal/shared/diagnosis", "internal/shared/logline", "internal/shared/timeline",
+		"traces/metadatalog", "impl/recovery", "internal/shared/leaderless", "impl/kraftd", "impl/node", "impl/node/internal/*",
 	} {
 		names, _ := filepath.Glob(root + dir + "/*.go")
 		require.NotEmpty(t, names, dir)

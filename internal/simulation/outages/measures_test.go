@@ -1,8 +1,8 @@
 package outages
 
 import (
-	"context"
 	"cmp"
+	"context"
 	"io"
 	"slices"
 	"testing"
