@@ -137,7 +137,7 @@ func TestChoose(t *testing.T) {
 	require.Len(t, o.workloads, 2)
 	require.Equal(t, 16, o.workloads[1].Clients)
 	require.Equal(t, []string{"quorate", "etcd", "hashicorp", "baseline"}, o.names)
-	require.NoError(t, o.choose("etcd,floor", "1"))
+	require.NoError(t, o.choose("etcd,baseline", "1"))
 	require.Equal(t, []string{"etcd", "baseline"}, o.names)
 	require.ErrorContains(t, o.choose("zookeeper", "1"), `unknown quorum "zookeeper"; known: quorate, quorate-plain, etcd, etcd-sync, hashicorp, baseline`)
 	require.ErrorContains(t, (&options{pattern: "writer=1"}).choose("", ""), `no workload matches "writer=1"`)

@@ -131,18 +131,18 @@ func sitesOf(root string, file *ast.File, fset *token.FileSet, info *types.Info)
 }
 
 // omitted returns the defect that removes the call. Its arguments are kept, so that no variable becomes unused.
-func (f *FlushResult) omitted(root string) (planted.Fault, error) {
+func (r *FlushResult) omitted(root string) (planted.Fault, error) {
 	all := overlay.Files{}
-	if err := all.Load(root, f.File); err != nil {
+	if err := all.Load(root, r.File); err != nil {
 		return planted.Fault{}, err
 	}
-	text := all[f.File]
-	if f.end > len(text) || text[f.start:f.end] != f.Call {
-		return planted.Fault{}, fmt.Errorf("%s changed after it was parsed", f.File)
+	text := all[r.File]
+	if r.end > len(text) || text[r.start:r.end] != r.Call {
+		return planted.Fault{}, fmt.Errorf("%s changed after it was parsed", r.File)
 	}
-	nothing := "func(...any) error { return nil }(" + strings.Join(append([]string{f.callee}, f.args...), ", ") + ")"
+	nothing := "func(...any) error { return nil }(" + strings.Join(append([]string{r.callee}, r.args...), ", ") + ")"
 	// A file may have the same call twice, so the edit quotes all text before it.
-	return planted.Fault{Name: f.name(), Edits: []planted.Edit{edit(f.File, text[:f.end], text[:f.start]+nothing)}}, nil
+	return planted.Fault{Name: r.name(), Edits: []planted.Edit{edit(r.File, text[:r.end], text[:r.start]+nothing)}}, nil
 }
 
 // Flush describes a flush site and the tests that must detect its removal.
