@@ -63,7 +63,7 @@ func writeAsRecording(dir string, events []event.Event, run *Run) (err error) {
 func entriesOf(events []event.Event, run *Run) (entries []event.Entry) {
 	for i, e := range events {
 		if i == 0 || e.Inc != events[i-1].Inc {
-			replica := &event.Replica{Dir: e.Node.Dir, Inc: e.Inc, PreVote: run.PreVote.Has(e.Node.ID)}
+			replica := &event.Replica{Dir: e.Node.Dir, Inc: e.Inc, PreVote: run.PreVote.Has(e.Node.ID), DoubtsDisk: run.DoubtsDisk}
 			if run.KRaftVersion == 0 {
 				replica.Voters = run.Voters
 			}

@@ -100,7 +100,7 @@ func (s Stream) AsTraces(inputs []Input) (*Run, error) {
 	run := new(Run)
 	s.Observe = func(it *Item) bool {
 		if r := it.Replica; r != nil && run.Voters == nil {
-			run.Voters, run.PreVote.All = r.Voters, r.PreVote
+			run.Voters, run.PreVote.All, run.DoubtsDisk = r.Voters, r.PreVote, r.DoubtsDisk
 		}
 		if e := it.Event; e != nil && run.Voters == nil {
 			for _, v := range e.State.Voters {

@@ -32,6 +32,8 @@ type Run struct {
 	AsksVoters bool `json:"asksVoters,omitempty"`
 	// PreVote lists the nodes that support Pre-Vote.
 	PreVote PreVote `json:"preVote"`
+	// DoubtsDisk is set if the nodes take a floor as new voters, as Quorate's do since 0.12.
+	DoubtsDisk bool `json:"doubtsDisk,omitempty"`
 	// Nodes lists the known replica keys.
 	Nodes []RunNode `json:"nodes,omitempty"`
 	// Unlogged describes the data that the recorder omits. It is nil if the recorder logs everything.
@@ -262,7 +264,7 @@ func (r *Run) members() (*step.Members, error) {
 		if slices.Contains(r.Voters, id) {
 			m.Voters = m.Voters.With(kraft.ID(i + 1))
 		}
-		m.Pre[i] = r.PreVote.Has(id)
+		m.Versions[i] = step.VersionOf(r.PreVote.Has(id), r.DoubtsDisk)
 	}
 	for i, n := range r.Nodes {
 		if n.Dir != "" {

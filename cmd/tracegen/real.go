@@ -250,7 +250,7 @@ func compressFile(path string) error {
 
 // writeInfo writes run.json, as the simulated mode does.
 func (r *realRun) writeInfo(dir string) error {
-	info := runInfo{Kind: "real", Seed: r.seed, PreVote: true}
+	info := runInfo{Kind: "real", Seed: r.seed, PreVote: true, DoubtsDisk: true}
 	for i := range r.nodes {
 		info.Voters = append(info.Voters, int32(i+1))
 		info.Nodes = append(info.Nodes, traces.RunNode{ID: int32(i + 1)})

@@ -26,6 +26,8 @@ type runInfo struct {
 	Voters    []int32 `json:"voters"`
 	Observers []int32 `json:"observers,omitempty"`
 	PreVote   bool    `json:"preVote"`
+	// DoubtsDisk is set for real nodes, whose new voters take a floor.
+	DoubtsDisk bool `json:"doubtsDisk,omitempty"`
 	// KRaftVersion is 1 if the voter set is stored in the log.
 	KRaftVersion int16            `json:"kraftVersion,omitempty"`
 	Nodes        []traces.RunNode `json:"nodes"`
@@ -95,7 +97,7 @@ func (r *recorder) create(out string, seed uint64, plain bool) error {
 		r.nodes = append(r.nodes, event.NewWriter(f, event.Node{ID: n.ID, Dir: n.Dir}))
 		r.written = append(r.written, 0)
 	}
-	info := runInfo{"sim", seed, r.run.Voters, r.run.Observers, r.run.PreVote.All, r.run.KRaftVersion, r.run.Nodes}
+	info := runInfo{"sim", seed, r.run.Voters, r.run.Observers, r.run.PreVote.All, r.run.DoubtsDisk, r.run.KRaftVersion, r.run.Nodes}
 	return info.write(dir)
 }
 

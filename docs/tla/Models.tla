@@ -1194,6 +1194,18 @@ Model_five_failover ==
 
 \* floor-five is omitted: the TLA+ version does not support Losses.
 
+\* new-voter is omitted: the TLA+ version does not support Start.
+
+\* new-voter-crash is omitted: the TLA+ version does not support Start.
+
+\* new-voter-messages is omitted: the TLA+ version does not support Start.
+
+\* new-voter-late is omitted: the TLA+ version does not support Settles.
+
+\* new-voter-outdated is omitted: the TLA+ version does not support Doubts.
+
+\* new-voter-stands is omitted: the TLA+ version does not support Start.
+
 M == CASE Model = "single" -> Model_single
        [] Model = "pair" -> Model_pair
        [] Model = "election" -> Model_election

@@ -149,6 +149,8 @@ type Config struct {
 
 	// AsksAllAtStart lets a running voter with a longer log win against a majority that has just started (failover_start.go).
 	AsksAllAtStart bool
+	// DoubtsDisk makes a voter that has missed the first election take a floor, since it may have lost its disk (newvoter.go).
+	DoubtsDisk bool
 
 	// Seed seeds the random timeouts. Each replica and incarnation should use a different seed.
 	Seed uint64

@@ -53,6 +53,7 @@
 // Quorate's additions to the protocol:
 //
 //	reads.go                     linearizable reads
+//	newvoter.go                  this voter has missed the first election, or lost its disk
 //	floor.go, loss.go            this replica, or its leader, has lost records
 //	pipeline_leader.go           several fetches in flight: the leader grants a window
 //	pipeline_follower.go         and the follower fills it

@@ -40,6 +40,7 @@ func (r *Replica) handleVoteRequest(in *Input) {
 	answer := Message{PreVote: m.PreVote}
 	answer.Error = r.checkVoteRequest(m)
 	if answer.Error == None {
+		r.doubtDisk(m.Epoch, m.Offset > 0)
 		if m.Epoch > r.epoch {
 			r.toUnattached(m.Epoch)
 		}

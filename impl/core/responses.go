@@ -62,6 +62,7 @@ func (r *Replica) handleRedirect(in *Input, p *peer, sent Ticks) {
 	action := responseActions[m.Kind]
 	epoch, role := r.epoch, r.role
 	switch {
+	case r.redirectNewVoter(in, p):
 	case !r.learn(m.Epoch, m.Leader, fromPeer):
 		r.backOff(p)
 	case role == Prospective && r.role == Unattached:

@@ -118,6 +118,7 @@ func (r *Replica) learn(epoch Epoch, leader ReplicaID, from source) bool {
 	}
 	switch {
 	case epoch > r.epoch && leader != NoReplica:
+		r.doubtDisk(epoch, true)
 		r.toFollower(epoch, leader)
 	case epoch > r.epoch:
 		r.toUnattached(epoch)

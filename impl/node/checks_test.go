@@ -81,6 +81,9 @@ func follower(t testing.TB, connections int) (*Node, *testClient) {
 	require.NoError(t, err)
 	t.Cleanup(func() { n.Kill(); require.NoError(t, n.Err()) })
 	a := dialTestClient(t, n)
+	first := voteRequest() // it takes part in the first election, and so needs no floor
+	first.Topics[0].Partitions[0] = kmsg.VoteRequestTopicPartition{CandidateID: 2, CandidateEpoch: 1}
+	require.True(t, ask[*kmsg.VoteResponse](a, first).Topics[0].Partitions[0].VoteGranted)
 	req := beginRequest()
 	p := ask[*kmsg.BeginQuorumEpochResponse](a, req).Topics[0].Partitions[0]
 	require.Equal(t, []int32{0, 5, 2}, []int32{int32(p.ErrorCode), p.LeaderEpoch, p.LeaderID})

@@ -291,7 +291,7 @@ func (c *Config) core(incarnation int32) core.Config {
 	for _, v := range c.Voters {
 		k.Voters = append(k.Voters, core.ReplicaKey{ID: v.ID, Directory: v.Directory})
 	}
-	k.PreVote, k.AsksAllAtStart = !c.DisablePreVote, true
+	k.PreVote, k.AsksAllAtStart, k.DoubtsDisk = !c.DisablePreVote, true, true
 	k.ReturnReads = k.ReturnReads || len(c.NoOp) > 0
 	k.FetchWindow = core.MaxFetchWindow
 	if c.DisablePipelining {

@@ -62,6 +62,8 @@ type Config struct {
 	Heals int
 	// GrantPreVoteAfterEnd sets the field of the same name in core.Config. It is never randomized.
 	GrantPreVoteAfterEnd bool
+	// DoubtsDisk sets the field of the same name in core.Config. It is never randomized.
+	DoubtsDisk bool
 	// Idle is the minimum time for which the cluster idles at the end of the run. It is never randomized.
 	Idle Time
 	// Pipeline makes most replicas pipeline their fetches, and enables leadership transfers. It is never

@@ -82,7 +82,7 @@ func newNode(c *cluster, index int, voters []core.ReplicaKey) *node {
 	cfg := c.knobs.core
 	cfg.ID, cfg.Directory, cfg.Voters = id, c.cfg.Directory(id), voters
 	cfg.PreVote, cfg.GrantPreVoteAfterEnd = c.knobs.preVote, c.knobs.grantAfterEnd
-	cfg.Trace = true
+	cfg.Trace, cfg.DoubtsDisk = true, c.cfg.DoubtsDisk
 	if c.cfg.Pipeline {
 		cfg.FetchWindow = pick(&rng{state: mix(c.cfg.Seed ^ uint64(id)<<24)}, 0, 2, 3, 5, core.MaxFetchWindow, core.MaxFetchWindow)
 	}

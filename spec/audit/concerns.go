@@ -20,7 +20,7 @@ type size struct{ models, deep, guarantees, goals, mutations int }
 // sizes pins the size of each concern, so that a lost model or property is detected.
 var sizes = map[string]size{
 	"election":   {models: 19, deep: 6, guarantees: 4, goals: 13, mutations: 7},
-	"commit":     {models: 31, deep: 148, guarantees: 10, goals: 12, mutations: 31},
+	"commit":     {models: 37, deep: 148, guarantees: 10, goals: 12, mutations: 33},
 	"bootstrap":  {models: 17, deep: 3, guarantees: 22, goals: 26, mutations: 37},
 	"snapshot":   {models: 12, deep: 48, guarantees: 5, goals: 13, mutations: 12},
 	"cluster-id": {models: 28, deep: 3, guarantees: 25, goals: 27, mutations: 35},

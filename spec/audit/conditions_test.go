@@ -32,6 +32,7 @@ var arrays = []*array{
 			"omits-leader":   "the receiver only learns less; the swarm combines it with the rest",
 			"overlap-reads":  "each read is confirmed as if it were alone; the swarm combines it with the rest",
 			"lost-records":   "see the models floor and floor-*; the swarm and the long walks combine it with the rest",
+			"doubts":         "matters only with the lost disk of a static voter, which is unsafe by design: see the models new-voter*",
 			"damaged":        "removes behaviours",
 			"skips-epochs":   "has the effect of a vote request from a later epoch; the swarm combines it with the rest",
 		},

@@ -25,6 +25,7 @@ func moduleNamed(t *testing.T, name string) *module.Module {
 var notInSwarm = map[string]string{
 	"election changing":      "removes behaviours",
 	"election old-disks":     "unsafe by design",
+	"election doubts":        "matters only with the lost disk of a static voter, which is unsafe by design",
 	"election unexcused":     "fails by design",
 	"composed epochs":        "the base names the candidates of two",
 	"composed in-flight":     "all exchanges are single steps",

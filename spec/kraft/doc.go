@@ -41,6 +41,7 @@
 //
 //	ext_reads.go                 linearizable reads
 //	ext_floor.go                 a replica that has lost records
+//	ext_newvoter.go              a voter that has missed the first election, or lost its disk
 //	ext_pipeline.go              several fetches in flight
 //	ext_stranded.go              progress for replicas that have lost contact with a working quorum
 //

@@ -61,6 +61,7 @@ var Constants = []Constant{
 	subset("damaged", "replicas that may lose records", func(m *Model) *Set { return &m.Damaged }),
 	choice("any-in-flight", func(m *Model) *bool { return &m.AnyInFlight }),
 	choice("sets", func(m *Model) *bool { return &m.Sets }),
+	choice("doubts", func(m *Model) *bool { return &m.Doubts }),
 }
 
 // oneOf returns a constant whose value is one of some words, or "none" for the empty one.

@@ -26,6 +26,9 @@ func (s *System) begin(story *[]string) *script {
 		if s.model.PreVote.Has(id) {
 			v = PreVote
 		}
+		if s.model.Doubts {
+			v |= DoubtsDisk
+		}
 		run.all = append(run.all, NewReplica(id, v))
 	}
 	if s.model.Formed || s.model.Start != "" {

@@ -117,6 +117,9 @@ type Version uint16
 // PreVote marks software that requests pre-votes before it raises the epoch (KIP-996, Kafka 4.0).
 const PreVote Version = 1
 
+// DoubtsDisk marks software whose new voters take a floor (ext_newvoter.go). Kafka lacks it.
+const DoubtsDisk Version = 2
+
 // Position is the end of a log: its end offset, and the epoch of its last record. The zero value is that of an empty
 // log.
 type Position struct {

@@ -37,6 +37,9 @@ func (s *System) Narrate(old, now []*Replica, parts []contract.Part[Msg]) string
 		if old[i].HasFloor() && !now[i].HasFloor() {
 			says = append(says, fmt.Sprintf("%s drops its floor", now[i].ID))
 		}
+		if isNew := old[i].Election.Epoch == 0 && !old[i].HasFloor(); isNew && now[i].HasFloor() {
+			says = append(says, fmt.Sprintf("%s has missed the first election, and takes the floor %s", now[i].ID, now[i].Floor))
+		}
 		if now[i].Role == Leader && old[i].HighWatermark < now[i].HighWatermark {
 			says = append(says, fmt.Sprintf("%s exposes %s as committed", now[i].ID, piece(&now[i].Log, max(0, old[i].HighWatermark), now[i].HighWatermark)))
 		}

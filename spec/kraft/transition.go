@@ -58,6 +58,10 @@ func (c *Ctx) becomeFollower(r *Replica, e Epoch, leader ID) {
 //
 //	Follows(r) = r.Role == Unattached || r.Role == Prospective || r.Role == Candidate
 func (c *Ctx) transition(r *Replica, e Epoch, leader ID) {
+	if c.staysNew(r, leader) {
+		return
+	}
+	c.doubtDisk(r, e, leader != Nobody)
 	switch {
 	case c.Require(NewerEpoch, e > r.Election.Epoch):
 		if leader != Nobody && leader != r.ID {

@@ -111,6 +111,8 @@ type Replica struct {
 	Voters       []int32 `json:"voters,omitempty"`
 	PreVote      bool    `json:"preVote"`
 	FetchTimeout int64   `json:"fetchTimeoutMs"`
+	// DoubtsDisk is set if the replica takes a floor as a new voter. It must then do so, and otherwise must not.
+	DoubtsDisk bool `json:"doubtsDisk,omitempty"`
 	// Committed is an offset below which the replica knows its log to be committed, even without a high watermark.
 	Committed int64 `json:"committed,omitempty"`
 	// Patched is set if damaged files were replaced before this incarnation started. It may then have other snapshots and

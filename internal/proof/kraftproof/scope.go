@@ -19,7 +19,7 @@ var covered = []string{
 }
 
 // uncovered lists the other constants. A model that sets one is usually outside the proof.
-var uncovered = []string{"lost-disks", "old-disks", "unexcused"}
+var uncovered = []string{"lost-disks", "old-disks", "unexcused", "doubts"}
 
 // CheckScope refuses a constant that is in neither list. Refinement would otherwise skip its models unnoticed.
 func CheckScope(constants []kraft.Constant) error {

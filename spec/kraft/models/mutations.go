@@ -8,7 +8,7 @@ import (
 )
 
 // Mutations lists all known mutations in protocol order.
-var Mutations = slices.Concat(logMutations, snapshotMutations, membershipMutations, upgradeMutations, pipelineMutations, overlapMutations, floorMutations)
+var Mutations = slices.Concat(logMutations, snapshotMutations, membershipMutations, upgradeMutations, pipelineMutations, overlapMutations, floorMutations, newVoterMutations)
 
 var logMutations = []kraft.Mutation{
 	{

@@ -15,7 +15,8 @@ import (
 type Members struct {
 	IDs    []int32   // by index
 	Voters kraft.Set // the initial voters
-	Pre    [kraft.MaxReplicas]bool
+	// Versions has the features of each node's software, by index.
+	Versions [kraft.MaxReplicas]kraft.Version
 	// Dynamic is set if the voters may change. dirs holds the nodes' directory ids, where known.
 	Dynamic bool
 	Dirs    map[int32]string
@@ -143,13 +144,20 @@ func RunsText(runs []event.Run) string {
 	return "[" + strings.Join(list, ",") + "]"
 }
 
+// VersionOf returns the features that a recording or the description of a run gives a node.
+func VersionOf(preVote, doubtsDisk bool) (v kraft.Version) {
+	if preVote {
+		v |= kraft.PreVote
+	}
+	if doubtsDisk {
+		v |= kraft.DoubtsDisk
+	}
+	return v
+}
+
 // Fresh returns a replica before its first start.
 func (m *Members) Fresh(i int) kraft.Replica {
-	version := kraft.Version(0)
-	if m.Pre[i] {
-		version = kraft.PreVote
-	}
-	r := kraft.NewLargeReplica(kraft.ID(i+1), version)
+	r := kraft.NewLargeReplica(kraft.ID(i+1), m.Versions[i])
 	r.Role = kraft.Down
 	return r
 }

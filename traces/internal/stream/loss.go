@@ -122,8 +122,9 @@ func (s *Engine) checkFloor(c *step.Comparison, old, now *kraft.Replica, kept kr
 	if loss != nil {
 		s.Step.Act(kraft.ActionLoseRecords, &least, nil, kraft.Args{KnowsEnd: loss.KnowsEnd})
 	}
-	// A known end is that of a log.
-	inventsBound := now.Floor.End == kraft.Beyond && now.Floor != least.Floor && now.Floor != old.Floor && g.follows
+	// A known end is that of a log. Only a new voter takes a floor without a loss.
+	wasNew := old.Version&kraft.DoubtsDisk != 0 && old.Stored.Epoch == 0 && !g.complete
+	inventsBound := !wasNew && now.Floor.End == kraft.Beyond && now.Floor != least.Floor && now.Floor != old.Floor && g.follows
 	covered := now.Floor.Reaches(least.Floor) || now.Log.Position().Reaches(least.Floor)
 	if !covered || inventsBound {
 		c.Differ("state.floor", "at least "+step.FloorText(least.Floor), step.FloorText(now.Floor))

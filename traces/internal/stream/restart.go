@@ -142,7 +142,7 @@ func (s *Engine) configure(n int, e *event.Event) {
 		d.earlier = append(d.earlier[max(0, len(d.earlier)-remembered):], d.config.Conns)
 	}
 	d.config, d.next, d.running, d.stopped, d.last = *d.next, nil, true, false, 0
-	s.Members.Pre[n], s.Step.Begins[n] = d.config.PreVote, nil
+	s.Members.Versions[n], s.Step.Begins[n] = step.VersionOf(d.config.PreVote, d.config.DoubtsDisk), nil
 	s.Counts.Omitted = slices.Compact(slices.Sorted(slices.Values(append(s.Counts.Omitted, d.config.Omits...))))
 	clear(d.heard[:])
 	clear(d.fetched[:])

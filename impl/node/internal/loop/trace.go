@@ -66,7 +66,7 @@ func (st *stepper) description() *event.Replica {
 	c := &st.cfg.Core
 	d := &event.Replica{
 		Dir: c.Directory.String(), Inc: st.cfg.Incarnation, Conns: st.tracing.conns, Cluster: st.cfg.Codec.Cluster(),
-		PreVote: c.PreVote, FetchTimeout: int64(c.FetchTimeout), Committed: int64(st.knownCommitted),
+		PreVote: c.PreVote, DoubtsDisk: c.DoubtsDisk, FetchTimeout: int64(c.FetchTimeout), Committed: int64(st.knownCommitted),
 	}
 	for _, v := range c.Voters {
 		d.Voters = append(d.Voters, int32(v.ID))
