@@ -57,7 +57,8 @@ func (o *options) lock(dir string) error {
 func (o *options) adoptFiles(log *slog.Logger) {
 	for _, dir := range o.directories() {
 		err := fs.AdoptFiles(dir, ".lock", lastrun.IncarnationFile, smallfile.StateFile, metaprops.FileName, metaprops.CopyName,
-			metadata.LegacyFile, metadata.LogDir, accessFile, accessCopy, expectedVoterFile, supervisor.MarkFile, supervisor.RefusedFile)
+			metadata.LegacyFile, metadata.LogDir, accessFile, accessCopy, expectedVoterFile, supervisor.MarkFile, supervisor.RefusedFile,
+			smallfile.CopyMarkFile)
 		if err != nil {
 			log.Warn("the directory's owner cannot use the files of this process: run kraftd as that user", "error", err)
 		}

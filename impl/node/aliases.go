@@ -55,6 +55,7 @@ const (
 	RefusedSlowSender     = server.RefusedSlowSender     // a request did not arrive in time
 	RefusedSlowReader     = server.RefusedSlowReader     // a response was not read in time
 	RefusedAuthentication = server.RefusedAuthentication // the SASL login failed, or no mapping rule matches
+	RefusedCopy           = server.RefusedCopy           // another process of the sender's replica runs
 	RefusedMemory         = server.RefusedMemory         // too many bytes of responses were unread
 )
 

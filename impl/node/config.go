@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"math/rand/v2"
 	"net"
 	"strconv"
 	"time"
@@ -312,7 +313,7 @@ func (c *Config) codec() *wire.Codec {
 		w.Endpoints[v.ID], _ = v.endpoint() // checked
 	}
 	id := c.ID
-	w.Node = &id
+	w.Node, w.Directory, w.Run = &id, c.Directory, rand.Uint64()|1
 	if c.Service != nil {
 		w.Extra = c.Service.APIs()
 	}

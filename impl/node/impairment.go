@@ -153,9 +153,9 @@ func (n *Node) watchDisk() {
 	}
 }
 
-// noteTwin reports a voter for which two processes have recently sent messages.
+// noteTwin reports a voter for which two processes have recently sent messages, or that this node is refused as one of two.
 func (n *Node) noteTwin(memory time.Duration) {
-	var text string
+	text := n.refusalTrouble()
 	if voter, found := n.loop.Twin(memory); found {
 		text = fmt.Sprintf("two processes act as voter %d, so committed records can be lost: stop the one that is not at %s",
 			voter, n.addresses.Addr(voter))

@@ -44,6 +44,8 @@ type Node struct {
 	recorder  *recording.Recorder
 	addresses peers.AddressBook
 
+	twin twinState
+
 	initialFloor core.Position // constant once the node has started
 
 	started  atomic.Bool           // Start is about to return. Nothing could interrupt its wait for a shortage to end

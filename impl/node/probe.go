@@ -81,6 +81,9 @@ func (n *Node) probeLoop() {
 			cause = n.view(s, min(silence, running)).Cause()
 			due = time.Now().Add(probeDelay / 4)
 		}
+		if text := n.refusalTrouble(); text != "" { // the probes were refused too, and show nothing
+			cause = leaderless.Cause{Key: CauseTwin, Name: CauseTwin, Text: text, Peer: core.NoReplica}
+		}
 		awake.seen = time.Now()
 		if (n.State().Role == core.Leader) != leads || !leads && n.loop.LastContact() != last {
 			continue // the state changed during the probes

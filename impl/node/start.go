@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/impl/node/internal/disk"
 	"github.com/quorate/quorate/impl/node/internal/lifecycle"
 	"github.com/quorate/quorate/impl/node/internal/loop"
+	"github.com/quorate/quorate/impl/node/internal/peers"
 	"github.com/quorate/quorate/impl/node/internal/server"
 	"github.com/quorate/quorate/impl/snapshot"
 	"github.com/quorate/quorate/internal/shared/leaderless"
@@ -36,6 +37,7 @@ func Start(cfg Config) (*Node, error) {
 		n.listener, _ = lend(cfg.Listener, n.NeedsRepair)
 	}
 	n.dialer = cfg.dialer(n.codec)
+	n.dialer.Refused = n.noteRefusal
 	n.codec.Told = n.addresses.Announce
 	n.codec.OtherListeners = n.otherListeners
 	n.codec.Known = n.nonVoterEndpoint
@@ -51,8 +53,10 @@ func Start(cfg Config) (*Node, error) {
 	}
 	serving := cfg.server(n.codec, n.answerOutsideCore)
 	serving.Incarnation, serving.Answered, serving.Connected = n.incarnation, cfg.Answered, n.addresses.ConnectedFrom
+	serving.Replicas, serving.FetchTimeout = replicas{n}, time.Duration(n.coreCfg.FetchTimeout)*time.Millisecond
 	n.server = server.New(serving, n.group, n.loop)
 	n.warnAboutLog()
+	formerAddr := n.formerAddr() // before an only voter logs its new one
 	n.loop.Init()
 	n.initialFloor = n.loop.State().Floor
 	if n.hasFloor() {
@@ -67,6 +71,9 @@ func Start(cfg Config) (*Node, error) {
 	n.recordCall(calls.Event{Action: calls.Start})
 	n.applier.goroutines.Go(n.applier.run)
 	n.applier.goroutines.Go(n.completer.run)
+	if formerAddr != "" {
+		n.group.Go(func() { n.lookForOriginal(formerAddr) })
+	}
 	n.group.Go(n.cleaner)
 	n.group.Go(n.joiner)
 	n.group.Go(n.introduce)
@@ -111,6 +118,9 @@ func (n *Node) open() (err error) {
 	fsys = n.disk
 	n.unlock, n.fsys = unlock, fsys
 	if err := n.validateDisk(); err != nil { // again, because another process may have changed the directory
+		return err
+	}
+	if err := n.checkCopyMark(); err != nil {
 		return err
 	}
 	// A port that is in use must end the start before a file changes. The sockets open only once the log has, since peers
@@ -169,6 +179,7 @@ func (n *Node) open() (err error) {
 		switch {
 		case err == nil:
 			n.coreCfg.Info = driver.Info(own)
+			n.dialer.Addr = peers.HostPort(own.Endpoints[0].Host, own.Endpoints[0].Port)
 		case !errors.As(err, &unreachable):
 			return err
 		case len(n.cfg.Voters) == 0: // the voter set keeps its existing address

@@ -35,6 +35,7 @@ func (n *Node) useVoters(set *core.VoterSet) {
 		return
 	}
 	n.noteRemoval(set)
+	n.noteHome(set)
 	addrs, endpoints := map[core.ReplicaID]string{}, map[core.ReplicaID]wire.Endpoint{}
 	var ids []core.ReplicaID
 	var voters []string

@@ -14,11 +14,14 @@ import (
 var softwareName = regexp.MustCompile(`^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$`)
 
 // readApiVersionsRequest reads an ApiVersions request, and refuses an invalid client software name or version.
-func readApiVersionsRequest(body []byte, version int16) (core.ErrorCode, error) {
+func readApiVersionsRequest(body []byte, version int16, req *Request) (core.ErrorCode, error) {
 	r := kmsg.NewApiVersionsRequest()
 	r.Version = version
 	if err := r.ReadFrom(body); err != nil {
 		return 0, err
+	}
+	if sender := processIn(&r.UnknownTags); sender.Run != 0 {
+		req.Sender = &sender
 	}
 	if version >= 3 && (!softwareName.MatchString(r.ClientSoftwareName) || !softwareName.MatchString(r.ClientSoftwareVersion)) {
 		return core.InvalidRequest, nil
@@ -69,6 +72,7 @@ func (c *Codec) features(r *kmsg.ApiVersionsResponse) {
 	}
 	if c.Node != nil {
 		r.UnknownTags.Set(nodeTag, binary.BigEndian.AppendUint32(nil, uint32(*c.Node)))
+		c.Process().setIn(&r.UnknownTags)
 		if cluster := c.Cluster(); cluster != "" {
 			r.UnknownTags.Set(clusterTag, []byte(clusterChecksum(cluster)))
 		}
@@ -108,7 +112,13 @@ func clusterChecksum(id string) string {
 // AppendApiVersionsRequest appends the frame of an ApiVersions request, the first on
 // every connection.
 func (c *Codec) AppendApiVersionsRequest(dst []byte, h Header) []byte {
+	return c.AppendApiVersionsRequestOf(dst, h, Process{})
+}
+
+// AppendApiVersionsRequestOf is [Codec.AppendApiVersionsRequest] for a sender that names its process.
+func (c *Codec) AppendApiVersionsRequestOf(dst []byte, h Header, sender Process) []byte {
 	r := kmsg.NewApiVersionsRequest()
+	sender.setIn(&r.UnknownTags)
 	r.Version = h.Version
 	r.ClientSoftwareName, r.ClientSoftwareVersion = "quorate", "0"
 	h.API = ApiVersions
@@ -131,6 +141,8 @@ type Peer struct {
 	DescribesCluster bool
 	// Stage is the highest level of [StageFeature], or 0 if the node does not list it.
 	Stage int16
+	// Process is zero if the node names none.
+	Process Process
 
 	cluster string // the value of clusterTag, or ""
 }
@@ -204,7 +216,7 @@ func (c *Codec) ReadPeer(frame []byte, h Header) (p Peer, code core.ErrorCode, e
 			p.Stage = f.MaxVersion
 		}
 	}
-	p.Node, p.DescribesCluster = nodeOf(&r), DescribesCluster(&r)
+	p.Node, p.DescribesCluster, p.Process = nodeOf(&r), DescribesCluster(&r), processIn(&r.UnknownTags)
 	r.UnknownTags.Each(func(tag uint32, value []byte) {
 		if tag == clusterTag {
 			p.cluster = string(value)

@@ -66,6 +66,9 @@ type Codec struct {
 	Told func(core.ReplicaID, Endpoint)
 	// Node, if not nil, is reported in ApiVersions responses: see nodeTag.
 	Node *core.ReplicaID
+	// Directory and Run, a random number, complete Node to the result of [Codec.Process].
+	Directory core.DirectoryID
+	Run       uint64
 	// Extra lists further APIs that the caller serves (see Request.Body). They cannot override the quorum's APIs.
 	Extra map[API]Versions
 	// Listener is the name of the quorum's listener (controller.listener.names), which all voters must

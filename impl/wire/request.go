@@ -24,6 +24,8 @@ type Request struct {
 	// Body is a request that is neither for the core nor ApiVersions. It is answered by
 	// AppendDescribeQuorum, AppendDescribeCluster or AppendBody.
 	Body kmsg.Request
+	// Sender is the process that an ApiVersions request names, or nil.
+	Sender *Process
 
 	// topic and partition name the unknown partition of a FetchSnapshot request.
 	topic     string
@@ -135,7 +137,7 @@ func (c *Codec) ReadRequest(frame []byte, req *Request) error {
 			return nil
 		}
 		if err = checkLimits(h, body); err == nil {
-			req.Refused, err = readApiVersionsRequest(body, h.Version)
+			req.Refused, err = readApiVersionsRequest(body, h.Version, req)
 		}
 		return bodyError(h, err)
 	}

@@ -20,6 +20,7 @@ import (
 //	process-mark          Has a random text of the last process that has run a replica here (mark.go). No start depends on it.
 //	.formatting           Exists while kraftd start formats. Beside it, the files of formatting still count as empty.
 //	refused-founder       Keeps an only voter without records from leading (founder.go).
+//	refused-copy          Keeps the copy of a running voter from starting at another address (twins.go in package node).
 //	joining               Exists until an embedded node has become a voter, so a removed node does not add itself again.
 
 // CreateMarker creates an empty file and its directory, durably.

@@ -25,6 +25,9 @@ const versionsCorrelation = -1
 // ErrTLS wraps the errors of a TLS handshake.
 var ErrTLS = errors.New("TLS")
 
+// ErrTwin means that the peer refuses this process, because another one runs the same replica.
+var ErrTwin = errors.New("the peer knows another process of this node")
+
 // ErrNotServed means that the peer does not support the request.
 var ErrNotServed = errors.New("is not served")
 
@@ -37,6 +40,10 @@ type Dialer struct {
 	Connect func(ctx context.Context, network, addr string) (net.Conn, error)
 	// Traffic counts what the replica exchanges on its connections.
 	Traffic *Traffic
+	// Refused is nil unless a replica runs. Each handshake then names its process, with its address Addr, and Refused is called
+	// with the code of a peer that knows another process of that replica.
+	Refused func(core.ErrorCode)
+	Addr    string
 }
 
 // Traffic counts requests, responses and their bytes.
@@ -72,6 +79,57 @@ type Conn struct {
 // Dial connects to addr with the client id name, sends ApiVersions, and logs in. The connection is closed
 // when the context ends. The code is the error in the peer's response, if any.
 func (d *Dialer) Dial(ctx context.Context, addr string, timeout time.Duration, name string) (*Conn, core.ErrorCode, error) {
+	var sender wire.Process
+	if d.Refused != nil {
+		sender = d.Codec.Process()
+		sender.Addr = d.Addr
+	}
+	c, err := d.open(ctx, addr, timeout, name)
+	if err != nil {
+		return nil, core.None, err
+	}
+	code, err := d.greet(c, sender, timeout)
+	if sender.Run != 0 && (code == wire.OtherProcessResponds || code == wire.OtherProcessSends) {
+		d.Refused(code)
+		code, err = core.None, ErrTwin
+	}
+	if err != nil || code != core.None {
+		c.Close()
+	}
+	return c, code, err
+}
+
+// greet sends ApiVersions, and logs in. A peer believes no sender before the login, so it is then named in a second request.
+func (d *Dialer) greet(c *Conn, sender wire.Process, timeout time.Duration) (core.ErrorCode, error) {
+	if d.Login == (sasl.Login{}) {
+		code, err := c.versions(sender)
+		return code, markIfClosed(err)
+	}
+	if code, err := c.versions(wire.Process{}); err != nil || code != core.None {
+		return code, markIfClosed(err)
+	}
+	err := d.Login.Authenticate(c.Peer.Offered[sasl.Handshake].OK, func(q kmsg.Request) (kmsg.Response, error) { return c.Ask(q, timeout) })
+	if err != nil || sender.Run == 0 || c.Peer.Process.Run == 0 {
+		return core.None, err
+	}
+	return c.versions(sender)
+}
+
+// ProcessAt returns the process that responds at addr before the context's deadline, or the zero value. It needs no login, and
+// names no sender, so the peer answers at once.
+func (d *Dialer) ProcessAt(ctx context.Context, addr, name string) wire.Process {
+	deadline, _ := ctx.Deadline()
+	c, err := d.open(ctx, addr, time.Until(deadline), name)
+	if err != nil {
+		return wire.Process{}
+	}
+	defer c.Close()
+	c.versions(wire.Process{}) // a failure leaves the peer unnamed
+	return c.Peer.Process
+}
+
+// open connects to addr, with TLS if that is set.
+func (d *Dialer) open(ctx context.Context, addr string, timeout time.Duration, name string) (*Conn, error) {
 	within, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	connect := d.Connect
@@ -80,7 +138,7 @@ func (d *Dialer) Dial(ctx context.Context, addr string, timeout time.Duration, n
 	}
 	raw, err := connect(within, "tcp", addr)
 	if err != nil {
-		return nil, core.None, markIfClosed(err)
+		return nil, markIfClosed(err)
 	}
 	forget := context.AfterFunc(ctx, func() { raw.Close() })
 	raw.SetDeadline(time.Now().Add(timeout))
@@ -90,20 +148,12 @@ func (d *Dialer) Dial(ctx context.Context, addr string, timeout time.Duration, n
 		secure := tls.Client(raw, d.TLS.Client(host))
 		if err := secure.HandshakeContext(within); err != nil {
 			c.Close()
-			return nil, core.None, fmt.Errorf("%w: %w", ErrTLS, markIfClosed(err))
+			return nil, fmt.Errorf("%w: %w", ErrTLS, markIfClosed(err))
 		}
 		c.Conn = secure
 	}
 	c.r = bufio.NewReaderSize(c.Conn, 4<<10)
-	code, err := c.versions()
-	err = markIfClosed(err)
-	if err == nil && code == core.None {
-		err = d.Login.Authenticate(c.Peer.Offered[sasl.Handshake].OK, func(q kmsg.Request) (kmsg.Response, error) { return c.Ask(q, timeout) })
-	}
-	if err != nil || code != core.None {
-		c.Close()
-	}
-	return c, code, err
+	return c, nil
 }
 
 // Close closes the connection.
@@ -112,10 +162,10 @@ func (c *Conn) Close() error {
 	return c.Conn.Close()
 }
 
-func (c *Conn) versions() (core.ErrorCode, error) {
+func (c *Conn) versions(sender wire.Process) (core.ErrorCode, error) {
 	h := wire.Header{API: wire.ApiVersions, Version: 4, Correlation: versionsCorrelation, ClientID: c.name}
 	for {
-		if _, err := c.Write(c.codec.AppendApiVersionsRequest(nil, h)); err != nil {
+		if _, err := c.Write(c.codec.AppendApiVersionsRequestOf(nil, h, sender)); err != nil {
 			return core.None, err
 		}
 		frame, err := c.ReadFrame(wire.MaxRequest, nil)

@@ -57,6 +57,8 @@ type Conn struct {
 	large  int32 // size of the large request in progress, if any; owned by read
 	named  named
 
+	incumbent *incumbent // the peer's process, once that is admitted; owned by read
+
 	established bool          // the client has sent a valid request that it may send; owned by read
 	fresh       *list.Element // in the limiter's list of new connections; guarded by the limiter
 	admitted    int           // the bytes of the server's budget that the current request holds; owned by read
@@ -261,6 +263,7 @@ func (c *Conn) read() (known bool) {
 	trial := time.Now().Add(c.s.cfg.Limits.Trial)
 	defer c.releaseMemory()
 	defer c.keepAlive.stop()
+	defer c.s.incumbents.remove(c)
 	for {
 		c.releaseMemory()
 		if c.await(r, trial) != nil {
@@ -272,6 +275,7 @@ func (c *Conn) read() (known bool) {
 			return known
 		}
 		buf = kept
+		c.s.incumbents.noteRequest(c)
 		if !c.reserve(req.Message.Pipelined) {
 			return known
 		}
@@ -282,6 +286,9 @@ func (c *Conn) read() (known bool) {
 		if allowed && c.caller.Authorised && !c.established {
 			c.established = true
 			c.s.limiter.establish(c)
+		}
+		if allowed && c.caller.Authorised && req.Sender != nil && req.Refused == core.None {
+			req.Refused = c.admitProcess(*req.Sender)
 		}
 		if allowed && req.ClusterID != "" {
 			c.s.LogForeignNode(c.raw, req)

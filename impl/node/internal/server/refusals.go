@@ -28,12 +28,14 @@ const (
 	RefusedMemory
 	// RefusedAuthentication means that the SASL login failed, or that no mapping rule matches the certificate.
 	RefusedAuthentication
+	// RefusedCopy means that another process of the sender's replica runs.
+	RefusedCopy
 	// Refusals is the number of reasons.
 	Refusals
 )
 
 var refusalNames = [Refusals]string{
-	"connections", "handshake", "frame", "request", "principal", "slow-sender", "slow-reader", "memory", "authentication",
+	"connections", "handshake", "frame", "request", "principal", "slow-sender", "slow-reader", "memory", "authentication", "copy",
 }
 
 func (r Refusal) String() string { return refusalNames[r] }

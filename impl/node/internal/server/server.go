@@ -66,6 +66,9 @@ type Config struct {
 	Answered func(api wire.API, code int16, took time.Duration)
 	// Connected, if not nil, is called with the sender of each connection's first KRaft request.
 	Connected func(from core.ReplicaID, remote net.Addr)
+	// Replicas, if not nil, lets the server refuse the copies of running replicas. FetchTimeout scales its waits for a sign of life.
+	Replicas     Replicas
+	FetchTimeout time.Duration
 }
 
 // Replica receives the requests of the KRaft protocol.
@@ -91,6 +94,7 @@ type Server struct {
 	serving        turns           // see [Conn.takeTurn]
 	budget         budget
 	foreign        foreignNodes
+	incumbents     incumbents
 	accepted       atomic.Uint64
 	requests       atomic.Int64 // requests that the replica has not answered
 	unsent         atomic.Int64 // unread bytes of responses
@@ -108,6 +112,7 @@ func New(cfg Config, group *lifecycle.Group, replica Replica) *Server {
 	s.SetMaxConnections(cfg.MaxConnections)
 	s.writing, s.serving = newTurns(), newTurns()
 	s.budget.free = cfg.Limits.Requests
+	s.incumbents.began, s.incumbents.byReplica = time.Now(), map[uint64]*incumbent{}
 	if cfg.SuperUsers != nil {
 		s.untrustedCodec = &wire.Codec{PreVote: cfg.Codec.PreVote, MaxFetch: cfg.Codec.MaxFetch, Extra: cfg.Codec.Extra}
 		s.allowed = map[string]bool{}

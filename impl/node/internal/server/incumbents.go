@@ -1,0 +1,169 @@
+package server
+
+import (
+	"context"
+	"maps"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/wire"
+)
+
+// A copy of a directory has the ids of its original, so KRaft takes it for a node that has restarted or moved. The server
+// therefore serves only one process of each replica, its incumbent. Another process succeeds it unless the incumbent shows a sign of
+// life: it responds at the replica's address, or sends a request. A successor ends the incumbent's connections, so a process that
+// was only paused must ask again.
+//
+// To the protocol, a refusal is a lost message. Peers that name no process, such as Kafka, are never refused.
+
+// Replicas is what a server needs to know to tell a copy from a successor.
+type Replicas interface {
+	// Home returns what this node knows of the replica that a process runs.
+	Home(wire.Process) Home
+	// ProcessAt returns the process that responds at an address before the context's deadline, or the zero value.
+	ProcessAt(ctx context.Context, addr string) wire.Process
+	// Moved is called when a process is admitted whose replica no longer responds at its former address.
+	Moved(p wire.Process, former string)
+}
+
+// Home says where a replica is expected.
+type Home struct {
+	// Addr is the voter's address. It is empty for an observer.
+	Addr string
+	// IsElsewhere is set if the process advertises another address.
+	IsElsewhere bool
+	// Led is when the replica has last responded as this node's leader. It is zero unless it is that leader.
+	Led time.Time
+}
+
+// incumbent is the process of a replica that the server has admitted last.
+type incumbent struct {
+	wire.Process
+	conns map[*Conn]struct{} // guarded by incumbents.mu
+	heard atomic.Int64       // the arrival of its last request, as a time since incumbents.began
+}
+
+type incumbents struct {
+	began     time.Time
+	mu        sync.Mutex
+	byReplica map[uint64]*incumbent // guarded by mu
+}
+
+// maxIncumbents is the number of incumbents from which on those without a connection are forgotten.
+const maxIncumbents = 1000
+
+// admitProcess answers the handshake in which a connection's peer names its process.
+func (c *Conn) admitProcess(p wire.Process) core.ErrorCode {
+	s := c.s
+	if s.cfg.Replicas == nil || c.incumbent != nil || p.Run == s.cfg.Codec.Run {
+		return core.None
+	}
+	if code, original := s.judge(c.ctx, p); code != core.None {
+		s.Refuse(RefusedCopy, c.raw, "another process of this replica runs", "replica", int(p.ID), "addr", p.Addr, "other", original)
+		return code
+	}
+	for _, former := range s.incumbents.add(c, p) {
+		former.close()
+	}
+	return core.None
+}
+
+// judge looks for a sign of life of another process of a replica. If it finds one, it returns a code and that process's address.
+func (s *Server) judge(ctx context.Context, p wire.Process) (code core.ErrorCode, original string) {
+	all, began := &s.incumbents, time.Now()
+	present, isConnected := all.find(p.Replica)
+	if present != nil && present.Run == p.Run {
+		return core.None, ""
+	}
+	home := s.cfg.Replicas.Home(p)
+	if isRestart := !isConnected && !home.IsElsewhere && home.Led.IsZero(); isRestart {
+		return core.None, ""
+	}
+	// An address that drops packets delays a real move only briefly. The wait is longer if the replica has just been heard from.
+	// A running follower fetches several times within quiet, and so does this node from a running leader.
+	brief, quiet := s.cfg.FetchTimeout/8, s.cfg.FetchTimeout*3/4
+	var heard time.Time
+	if isConnected {
+		heard = all.lastHeard(present)
+		if home.Addr == "" {
+			home.Addr = present.Addr
+		}
+	}
+	patience := max(brief, heard.Add(quiet).Sub(began))
+	if home.IsElsewhere {
+		patience = max(patience, home.Led.Add(quiet).Sub(began))
+	}
+	asking, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	switch there := s.cfg.Replicas.ProcessAt(asking, home.Addr); {
+	case there.Run == p.Run:
+		return core.None, ""
+	case there.IsTwinOf(p):
+		return wire.OtherProcessResponds, home.Addr
+	}
+	for ; isConnected && ctx.Err() == nil; time.Sleep(brief / 8) {
+		if now, stays := all.find(p.Replica); now != present || !stays {
+			break
+		} else if all.lastHeard(present).After(began) {
+			return wire.OtherProcessSends, present.Addr
+		} else if time.Since(heard) >= quiet {
+			break
+		}
+	}
+	if home.IsElsewhere {
+		s.cfg.Replicas.Moved(p, home.Addr)
+	}
+	return core.None, ""
+}
+
+// find returns a replica's incumbent or nil, and whether it has a connection.
+func (all *incumbents) find(replica uint64) (present *incumbent, isConnected bool) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	present = all.byReplica[replica]
+	return present, present != nil && len(present.conns) > 0
+}
+
+// add makes a connection's process the incumbent. It returns the connections of the former one.
+func (all *incumbents) add(c *Conn, p wire.Process) (former []*Conn) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	present := all.byReplica[p.Replica]
+	if present != nil && present.Run != p.Run {
+		for conn := range present.conns {
+			former = append(former, conn)
+		}
+		present = nil
+	}
+	if present == nil {
+		if len(all.byReplica) >= maxIncumbents {
+			maps.DeleteFunc(all.byReplica, func(_ uint64, i *incumbent) bool { return len(i.conns) == 0 })
+		}
+		present = &incumbent{Process: p, conns: map[*Conn]struct{}{}}
+		all.byReplica[p.Replica] = present
+	}
+	present.conns[c], c.incumbent = struct{}{}, present
+	all.noteRequest(c)
+	return former
+}
+
+// remove follows a connection's last request.
+func (all *incumbents) remove(c *Conn) {
+	if c.incumbent != nil {
+		all.mu.Lock()
+		defer all.mu.Unlock()
+		delete(c.incumbent.conns, c)
+	}
+}
+
+func (all *incumbents) noteRequest(c *Conn) {
+	if c.incumbent != nil {
+		c.incumbent.heard.Store(int64(time.Since(all.began)))
+	}
+}
+
+func (all *incumbents) lastHeard(i *incumbent) time.Time {
+	return all.began.Add(time.Duration(i.heard.Load()))
+}
