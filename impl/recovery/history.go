@@ -279,6 +279,11 @@ func (h *history) last(is func(*batch) bool) *batch {
 
 // readBatches calls f with the content of each batch. It fails if a file has changed.
 func readBatches(rest []batch, f func(log.Batch) error) error {
+	return readEntries(rest, func(_ *batch, b log.Batch) error { return f(b) })
+}
+
+// readEntries is readBatches for a caller that also needs the entry of each batch.
+func readEntries(rest []batch, f func(*batch, log.Batch) error) error {
 	const chunk = 1 << 20
 	var buf []byte
 	for len(rest) > 0 {
@@ -291,17 +296,25 @@ func readBatches(rest []batch, f func(log.Batch) error) error {
 			return fs.About("read", first.segment.name, err)
 		}
 		it := log.NewBatches(buf)
-		for _, b := range rest[:n] {
-			if !it.Next() || positionOf(it.Batch()) != b.position {
-				return fmt.Errorf("%s changed at offset %d while it was read: stop its node, or use a backup of it", b.segment.name, b.base)
-			}
-			if err := f(it.Batch()); err != nil {
-				return err
+		for i := range rest[:n] {
+			for b, next := &rest[i], rest[i].base; next < b.end; next = it.Batch().End {
+				if !it.Next() || !b.continuesWith(it.Batch(), next) {
+					return fmt.Errorf("%s changed at offset %d while it was read: stop its node, or use a backup of it", b.segment.name, next)
+				}
+				if err := f(b, it.Batch()); err != nil {
+					return err
+				}
 			}
 		}
 		rest = rest[n:]
 	}
 	return nil
+}
+
+// continuesWith reports whether an entry has a batch at an offset.
+func (b *batch) continuesWith(found log.Batch, offset int64) bool {
+	isInner := b.isFolded && found.End < b.end && found.Epoch == b.epoch
+	return found.Base == offset && (isInner || positionOf(found) == b.position)
 }
 
 var errNoVersion = fmt.Errorf("no record sets %s", metadata.VersionFeature)

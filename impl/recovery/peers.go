@@ -232,7 +232,9 @@ func (s damagedSource) Batches(_ context.Context, from int64) (raw []byte, err e
 		batches = append(batches, b)
 	}
 	err = readBatches(batches, func(b log.Batch) error {
-		raw = append(raw, b.Bytes...)
+		if b.End > from { // a folded entry may begin earlier
+			raw = append(raw, b.Bytes...)
+		}
 		return nil
 	})
 	return raw, err

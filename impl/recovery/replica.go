@@ -47,6 +47,8 @@ type replica struct {
 
 	// listsFrom is the offset below which scan verifies batches without listing them, which would take memory for each.
 	listsFrom int64
+	// folds lets scan save memory. The caller must then call unfold before it joins r with another copy.
+	folds bool
 	intact
 	// cutOff has the intact data that repairs have taken out of the log.
 	cutOff  []*replica
@@ -158,6 +160,8 @@ func (r *replica) scan() error {
 	if err != nil {
 		return err
 	}
+	aside := asideFiles(names)
+	r.folds = r.folds && len(aside) == 0 // those files may begin at any batch
 	r.claimed.end, r.sizes = max(r.committed, marks.Point), map[int64]int64{}
 	for _, name := range names {
 		if _, ok := segmentBase(name); ok && marks.Point >= 0 && r.last.Stopped == nil {
@@ -181,8 +185,12 @@ func (r *replica) scan() error {
 	if len(r.last.Names) == 0 && len(r.files) > 0 && !r.backup {
 		r.notes = append(r.notes, "only its node's whole directory can show whether this log was longer")
 	}
-	aside := asideFiles(names)
 	r.findEnd(len(aside) > 0)
+	if r.folds {
+		if err := r.unfold([]*replica{r}); err != nil {
+			return err
+		}
+	}
 	if r.last.FileProblem != nil && (r.last.HasRun() || r.claimed.end > 0) {
 		r.damaged("%v", r.last.FileProblem)
 	}

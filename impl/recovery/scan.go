@@ -23,15 +23,16 @@ type segment struct {
 	name string
 }
 
-// batch locates an intact batch.
+// batch locates an intact batch, or several if it is folded (fold.go).
 type batch struct {
 	position
-	base    int64
-	time    int64
-	segment *segment
-	at      int64
-	size    int32
-	control *control // nil for data
+	base     int64
+	time     int64
+	segment  *segment
+	at       int64
+	size     int32
+	isFolded bool
+	control  *control // nil for data
 }
 
 // control holds the control records of a batch.
@@ -185,6 +186,9 @@ func (r *replica) add(b batch) {
 		r.runs, last = append(r.runs, nil), last+1
 	}
 	r.runs[last] = append(r.runs[last], b)
+	if r.folds {
+		r.runs[last] = fold(r.runs[last])
+	}
 }
 
 // dropBatches removes the batches whose epoch cannot be trusted. The checksum does not cover that.
@@ -246,7 +250,7 @@ func (r *replica) checkEpochs(epochs []log.EpochStart) (agrees bool) {
 // isAloneInEpoch reports whether neither neighbour of a batch has its epoch.
 func isAloneInEpoch(run []batch, i int) bool {
 	hasSameEpoch := func(j int) bool { return j >= 0 && j < len(run) && run[j].epoch == run[i].epoch }
-	return !hasSameEpoch(i-1) && !hasSameEpoch(i+1)
+	return !run[i].isFolded && !hasSameEpoch(i-1) && !hasSameEpoch(i+1)
 }
 
 // epochContinuedAt returns the epoch that a batch at an offset must have unless it opens one, or -1 if that is unknown. A

@@ -192,11 +192,14 @@ func (s *plannedSegment) write(f fs.File) error {
 		return err
 	}
 	i := 0
-	return readBatches(s.missing, func(b log.Batch) error {
+	return readEntries(s.missing, func(entry *batch, b log.Batch) error {
 		if len(pending) == 0 {
 			at = s.places[i]
 		}
-		pending, i = append(pending, b.Bytes...), i+1
+		if pending = append(pending, b.Bytes...); b.End < entry.end {
+			return nil
+		}
+		i++
 		switch end := at + int64(len(pending)); {
 		case i == len(s.places) || s.places[i] != end:
 			return write(end - at)
@@ -257,6 +260,9 @@ func (c *contents) write(d directory, r *replica) {
 		for _, f := range asideFiles(logs.list()) {
 			logs.remove(f.name())
 		}
+	}
+	if !c.isOwn { // the node no longer has the log of the voter that it was copied from
+		d.remove(smallfile.CopyMarkFile)
 	}
 	d.do(func() error { return c.complete(r) })
 	logs.put(resultFile, fmt.Appendln(nil, r.end.end, c.election.Epoch, r.last.Incarnation))
