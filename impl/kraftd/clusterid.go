@@ -80,7 +80,7 @@ func (d *discovery) controller(legacy controller.Legacy, decided func(waited, to
 	}
 	cfg.Settings = &brokers.Settings{Node: cfg.Node, Static: o.file.Inherited, Tokens: brokers.TokenSettings(o.file.Tokens), QuotaWindow: o.file.QuotaWindow}
 	if o.node.ClusterID == "" && o.file.IsVoter() {
-		cfg.DrawsClusterID, cfg.DefaultVersion = true, metadata.ClusterIDVersion
+		cfg.DrawsClusterID, cfg.GivenClusterID, cfg.DefaultVersion = true, o.givenID, metadata.ClusterIDVersion
 	}
 	if o.file.Quorate.DeleteLegacy {
 		cfg.Loaded = func() error { return o.deleteLegacy(d.fsys(), d.log) }
@@ -124,6 +124,9 @@ func (d *discovery) fsys() fs.FS {
 // learn stores a committed cluster id, and only then passes it to the node. The state machine blocks until learn returns.
 func (d *discovery) learn(id string) error {
 	<-d.begun
+	if err := d.o.checkGivenID(id); err != nil {
+		return err
+	}
 	if d.o.file != nil {
 		if err := d.o.storeID(d.fsys(), id, d.log); err != nil {
 			return err

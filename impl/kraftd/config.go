@@ -57,7 +57,7 @@ func (o *options) use(c *config.Config) error {
 	// never formats ignores a value that no tool of Kafka would have generated.
 	id := config.ClusterID(o.host().Environ())
 	if o.formatMode != config.FormatNever || c.File == config.Environment || isGeneratedID(id) {
-		o.node.ClusterID = id
+		o.node.ClusterID, o.givenID = id, id
 	}
 	o.node.Repair, o.node.CheckEvery = c.Quorate.Repair, c.Quorate.CheckInterval
 	o.node.ShortageTimeout = node.DefaultShortageTimeout

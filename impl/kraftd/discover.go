@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"strings"
 
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/internal/supervisor"
@@ -33,6 +34,9 @@ func (p *program) discover(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := p.checkGivenID(id); err != nil {
+		return err
+	}
 	p.options.record("Adopt", event.Event{ID: &id})
 	if err := p.storeID(p.host().FS, id, p.log); err != nil {
 		return err
@@ -40,6 +44,15 @@ func (p *program) discover(ctx context.Context) error {
 	p.node.ClusterID = id
 	p.log.Info("learned the cluster id", "cluster", id)
 	return nil
+}
+
+// checkGivenID refuses the id that a node has learned from its cluster, if the user has given another. The next start would.
+func (o *options) checkGivenID(learned string) error {
+	if o.givenID == "" || o.givenID == learned {
+		return nil
+	}
+	return fmt.Errorf("CLUSTER_ID is %q, but the controllers at %s are of cluster %q: correct the variable or the addresses",
+		o.givenID, strings.Join(o.quorumAddrs(), ", "), learned)
 }
 
 // storeID writes a committed cluster id to every directory, the metadata log's last. Only then may the node use it.

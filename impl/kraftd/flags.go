@@ -34,6 +34,7 @@ type options struct {
 	dirs       []metaprops.Dir // the configured log directories that are in use, the metadata log's first
 	metrics    string          // host:port, or empty if disabled
 	formatMode string          // quorate.format
+	givenID    string          // the value of CLUSTER_ID, if that counts
 	json       bool
 	level      slog.Level
 	warnings   []string

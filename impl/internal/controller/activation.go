@@ -195,7 +195,7 @@ func (c *Controller) bootstrapRecords() (bootstrap, error) {
 	case !b.version.StoresClusterID():
 	case b.cluster == "" && own == "" && c.cfg.DrawsClusterID:
 		// The id must not be used before it is committed. If it is never committed, this node discards it.
-		b.cluster = metaprops.NewDirectoryID().String()
+		b.cluster = cmp.Or(c.cfg.GivenClusterID, metaprops.NewDirectoryID().String())
 		at := len(b.features)
 		b.records = slices.Insert(slices.Clone(b.records), at, b.version.AppendClusterID(nil, b.cluster))
 		slog.Warn("generating the cluster id", "node", c.cfg.Node, "cluster", b.cluster)

@@ -157,6 +157,8 @@ type Config struct {
 	// DrawsClusterID makes the first leader generate a cluster id if it was given none (the second revision of
 	// KIP-1262).
 	DrawsClusterID bool
+	// GivenClusterID, if not empty, takes the place of the generated id.
+	GivenClusterID string
 	// Loaded, if not nil, is called after loading a committed snapshot with a metadata.version. From then on, the
 	// bootstrap files are not needed.
 	Loaded func() error
