@@ -2,12 +2,15 @@ package replicated
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"path"
 	"sync/atomic"
 
+	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/replicated/internal/session"
 )
@@ -126,10 +129,52 @@ func (n *Node) useFirstRecord(record []byte) error {
 		return errOwnFirstState
 	}
 	n.rollback.leaveFirstState(n.machine)
-	if err := n.adopt(founders); err != nil || !n.beginning.createsTogether || own.err != nil {
+	if !n.beginning.createsTogether || own.err != nil {
+		return n.adopt(founders)
+	}
+	if !n.machine.OnDisk() {
+		return n.keepOwnData(own.snapshot, founders)
+	}
+	if err := fs.WriteFile(n.waitingFS(), path.Join(n.cfg.Dir, ownDataFile), own.snapshot); err != nil {
 		return err
 	}
-	return n.keepOwnData(own.snapshot, founders)
+	err := n.keepOwnData(own.snapshot, founders)
+	if err != nil && err != errOwnFirstState {
+		return err
+	}
+	return cmp.Or(n.dropOwnData(n.waitingFS()), err)
+}
+
+// ownDataFile has the snapshot of a DiskMachine while the founder's state is tried on it. A crash then leaves its data nowhere else.
+const ownDataFile = "own-first-state"
+
+// returnOwnData undoes such a trial that a crash or a failure has interrupted. It precedes the start.
+func (n *Node) returnOwnData() error {
+	if !n.machine.OnDisk() {
+		return nil
+	}
+	own, err := fs.ReadFile(fileSystem(&n.cfg), path.Join(n.cfg.Dir, ownDataFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err == nil && n.machine.Index() == 0 {
+		err = n.adopt(own)
+	}
+	if err != nil {
+		return err
+	}
+	return n.dropOwnData(fileSystem(&n.cfg))
+}
+
+// dropOwnData deletes ownDataFile, once the machine's state is durable.
+func (n *Node) dropOwnData(fsys fs.FS) error {
+	if _, err := n.machine.Sync(0); err != nil {
+		return err
+	}
+	if err := fsys.Remove(path.Join(n.cfg.Dir, ownDataFile)); err != nil {
+		return err
+	}
+	return fsys.SyncDir(n.cfg.Dir)
 }
 
 func (n *Node) adopt(snapshot []byte) error {
@@ -143,9 +188,12 @@ func (n *Node) adopt(snapshot []byte) error {
 	return nil
 }
 
-// keepOwnData follows the adoption of the founder's state. If that has removed data, it puts them back, and fails. It compares only
+// keepOwnData adopts the founder's state. If that has removed data, it puts them back, and fails. It compares only
 // this machine's snapshots with each other, since a snapshot may name its host or version.
 func (n *Node) keepOwnData(own, founders []byte) error {
+	if err := n.adopt(founders); err != nil {
+		return err
+	}
 	adopted := captureFirst(n.machine)
 	if adopted.err != nil || len(own) < len(adopted.snapshot) || isPermutation(own, adopted.snapshot) {
 		return nil

@@ -1,6 +1,7 @@
 package replicated_test
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -153,4 +154,71 @@ func TestJoiningMachineHasOtherData(t *testing.T) {
 			})
 		})
 	}
+}
+
+// logsNoFirstState gives a founder a machine that logs no first state, as in releases up to 0.11.
+var logsNoFirstState = withMachines(func(int) replicated.StateMachine {
+	return new(faulty).on("Snapshot", func() error { return errors.New("there is none") })
+})
+
+func TestUsedMachineInALogWithoutCommands(t *testing.T) {
+	for _, canRestore := range []bool{true, false} {
+		t.Run(fmt.Sprint(canRestore), func(t *testing.T) {
+			m := new(faulty)
+			onOneNode(t, m, func(*damageable, *replicated.Node) {})
+			if !canRestore {
+				m.on("Restore", func() error { return errors.New("it cannot") })
+			}
+			onDamageable(t, 1, logsNoFirstState, func(c *damageable) {
+				c.computers[2] = c.world.NewComputer("node2.test")
+				c.tune = func(cfg *replicated.Config) { cfg.Machine = m }
+				require.NoError(t, c.open(time.Minute, 2))
+				if canRestore {
+					c.requireCurrent(2)
+					return
+				}
+				_, err := c.nodes[2].Query(c.within(time.Minute), nil)
+				require.ErrorContains(t, err, "use a new one")
+			})
+		})
+	}
+}
+
+func TestImportedMachineReturnsToItsOldCluster(t *testing.T) {
+	onDamageable(t, 1, logsNoFirstState, func(c *damageable) {
+		c.add(1, 5)
+		m := new(counter)
+		for _, dir := range []string{dataDir, "/second", dataDir, "/second"} {
+			c.close(1)
+			c.tune = func(cfg *replicated.Config) { cfg.Machine, cfg.Dir = m, dir }
+			require.NoError(t, c.open(time.Minute, 1))
+			c.requireCurrent(1)
+			must(c.nodes[1].Apply(c.within(time.Minute), []byte("0")))
+		}
+	})
+}
+
+// failsSecondRestore is a database whose process ends after its first Restore.
+type failsSecondRestore struct{ *database }
+
+func (f failsSecondRestore) Restore(r io.Reader) error {
+	if f.restores == 1 {
+		return errors.New("the process has ended")
+	}
+	return f.database.Restore(r)
+}
+
+func TestJoiningDatabaseKeepsItsDataThroughACrash(t *testing.T) {
+	onOneNode(t, newDatabase(), func(c *damageable, _ *replicated.Node) {
+		d := newDatabase()
+		d.now.Padding = "its own data"
+		c.computers[2] = c.world.NewComputer("node2.test")
+		c.tune = func(cfg *replicated.Config) { cfg.Machine = failsSecondRestore{d} }
+		require.ErrorContains(t, c.open(time.Minute, 2), "the process has ended")
+		require.Empty(t, d.now.Padding)
+
+		c.tune = func(cfg *replicated.Config) { cfg.Machine = d }
+		require.ErrorContains(t, c.open(time.Minute, 2), "holds other data")
+		require.Equal(t, "its own data", d.unsynced[0].Padding)
+	})
 }

@@ -139,6 +139,7 @@ func (n *Node) untilStopped(r node.SnapshotReader) func(yield func([]byte) error
 func (m machine) LeaderChange(l node.Leadership) {
 	<-m.n.started
 	m.n.observeLeader()
+	m.n.rollback.hideEarlierState(m.n.machine)
 	m.n.rollback.capture(m.n.machine)
 	if l.Self {
 		m.n.offerFirstState()

@@ -102,9 +102,10 @@ func (p *program) prepareFirst(ctx context.Context, d *directory) (err error) {
 		if n.source, err = p.cfg.create(ctx, n.cfg, *d, n.machine.Index()); err != nil {
 			return err
 		}
-		if hasCreatedCluster := !d.joining && p.cfg.Restore == ""; hasCreatedCluster {
-			n.rollback.keepState()
-		}
+	}
+	n.rollback.useCluster(d.meta.ClusterID, d.isNew && !d.joining && p.cfg.Restore == "")
+	if err := n.returnOwnData(); err != nil {
+		return err
 	}
 	// The first start may be attempted again, for example after a shortage. It must then not restore again, or take the directory
 	// that it has just created for an old one.

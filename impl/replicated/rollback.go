@@ -26,6 +26,8 @@ type rollback struct {
 	earlier, captured *savedState
 	isSettled         bool
 	first             atomic.Pointer[savedState]
+	// unusable is why the machine could not return to earlier, until it loads a snapshot.
+	unusable atomic.Pointer[error]
 }
 
 // savedState is a snapshot, or the reason why there is none.
@@ -38,14 +40,38 @@ func newRollback(user StateMachine) *rollback {
 	if _, onDisk := user.(DiskMachine); onDisk {
 		return &rollback{user: user, isSettled: true}
 	}
-	return &rollback{user: user, earlier: firstStateOf(user)}
+	return &rollback{user: user}
 }
 
-// keepState makes the machine's present state its first one. It is for a node that has created a cluster, and may import that state.
-// A repeated Open finds the directory, and so does not know that.
-func (r *rollback) keepState() {
-	r.earlier = nil
-	forgetUsed(r.user)
+// useCluster precedes the start. A node that has created its cluster imports the machine's present state.
+func (r *rollback) useCluster(id string, hasCreatedIt bool) {
+	if !r.isSettled {
+		r.earlier = firstStateOf(r.user, id, hasCreatedIt)
+	}
+}
+
+// hideEarlierState precedes all records, since a log without commands never calls the machine. If there is no first state to return
+// to, the machine answers no query until it has loaded a snapshot, and a batch or a linearizable query that comes first stops the node.
+func (r *rollback) hideEarlierState(machine *session.Machine) {
+	if r.isSettled || r.earlier == nil || r.unusable.Load() != nil {
+		return
+	}
+	if err := r.returnToFirst(machine); err != nil {
+		r.isSettled = false
+		r.first.Store(nil)
+		r.unusable.Store(&err)
+	}
+}
+
+// returnToFirst restores the first state of a used machine.
+func (r *rollback) returnToFirst(machine *session.Machine) error {
+	r.isSettled = true
+	r.first.Store(r.earlier)
+	if err := machine.Replace(r.restore); err != nil {
+		return fmt.Errorf("an earlier node has used Config.Machine, so use a new one: %w", err)
+	}
+	r.unusable.Store(nil)
+	return nil
 }
 
 // capture takes the snapshot of the first state, if that is still due. It is first called when the node learns of a leader,
@@ -62,6 +88,7 @@ func (r *rollback) noteLoad() {
 		noteUsed(r.user, cmp.Or(r.captured, &savedState{err: errors.New("that node began with a snapshot of the cluster instead")}))
 	}
 	r.isSettled = true
+	r.unusable.Store(nil)
 }
 
 // before precedes each batch. It returns a used machine to its first state, or saves that state before the first command.
@@ -69,11 +96,7 @@ func (r *rollback) before(b node.Batch, machine *session.Machine) error {
 	switch {
 	case r.isSettled:
 	case r.earlier != nil:
-		r.isSettled = true
-		r.first.Store(r.earlier)
-		if err := machine.Replace(r.restore); err != nil {
-			return fmt.Errorf("an earlier node has used Config.Machine, so use a new one: %w", err)
-		}
+		return r.returnToFirst(machine)
 	case slices.ContainsFunc(b.Records, hasUserCommand):
 		r.leaveFirstState(machine)
 	}

@@ -12,12 +12,16 @@ import (
 // usedMachines has the first state of each machine in memory that a node of this process has changed. It keeps no machine alive.
 var usedMachines struct {
 	sync.Mutex
-	all []usedMachine
+	all []*usedMachine
 }
 
 type usedMachine struct {
 	id    machineID
 	first *savedState
+	// importedInto is the last cluster that was created with the used machine. Only its log begins with imported, which is nil
+	// while the machine still has that state.
+	importedInto string
+	imported     *savedState
 }
 
 // machineID identifies a machine by the memory that it refers to. A struct may share that memory with other machines, so its
@@ -71,31 +75,43 @@ func (id machineID) isGone() bool {
 	return len(id.memory) == 0 || slices.ContainsFunc(id.memory, func(p weak.Pointer[byte]) bool { return p.Value() == nil })
 }
 
-// firstStateOf returns the first state of a machine that has been used, and otherwise nil.
-func firstStateOf(user StateMachine) *savedState {
+// firstStateOf returns the state from which a cluster's log must be replayed on a machine, or nil if that is its present state.
+// isImport is set if the node has just created that cluster. A repeated Open finds the directory, and so does not know that.
+func firstStateOf(user StateMachine, cluster string, isImport bool) *savedState {
+	usedMachines.Lock()
+	defer usedMachines.Unlock()
+	m := findUsed(idOf(user))
+	switch {
+	case m == nil:
+		return nil
+	case isImport:
+		m.importedInto, m.imported = cluster, nil
+	case m.importedInto != cluster && m.imported == nil: // the state that was to be imported will be lost
+		m.importedInto = ""
+	}
+	if m.importedInto == cluster {
+		return m.imported
+	}
+	return m.first
+}
+
+// noteUsed precedes the first change of a machine for which firstStateOf has returned nil.
+func noteUsed(user StateMachine, first *savedState) {
 	id := idOf(user)
 	usedMachines.Lock()
 	defer usedMachines.Unlock()
-	for _, m := range usedMachines.all {
-		if m.id.is(id) {
-			return m.first
-		}
+	if m := findUsed(id); m != nil {
+		m.imported = first
+	} else {
+		usedMachines.all = append(usedMachines.all, &usedMachine{id: id, first: first})
+	}
+}
+
+// findUsed returns the entry of a machine, or nil. It also drops the machines that are gone. The caller holds the lock.
+func findUsed(id machineID) *usedMachine {
+	usedMachines.all = slices.DeleteFunc(usedMachines.all, func(m *usedMachine) bool { return m.id.isGone() })
+	if i := slices.IndexFunc(usedMachines.all, func(m *usedMachine) bool { return m.id.is(id) }); i >= 0 {
+		return usedMachines.all[i]
 	}
 	return nil
-}
-
-// noteUsed precedes the first change of a machine.
-func noteUsed(user StateMachine, first *savedState) {
-	forgetUsed(user)
-	usedMachines.Lock()
-	defer usedMachines.Unlock()
-	usedMachines.all = append(usedMachines.all, usedMachine{idOf(user), first})
-}
-
-// forgetUsed lets a machine count as new. It also drops the machines that are gone.
-func forgetUsed(user StateMachine) {
-	id := idOf(user)
-	usedMachines.Lock()
-	defer usedMachines.Unlock()
-	usedMachines.all = slices.DeleteFunc(usedMachines.all, func(m usedMachine) bool { return m.id.is(id) || m.id.isGone() })
 }
