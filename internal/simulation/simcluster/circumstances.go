@@ -68,6 +68,7 @@ func (c *Cluster) productionFaults() []Action {
 			Incoming(simhost.Refuse)(n, min(r.UpTo(c.Unit/4), c.untilCalm()))
 		}},
 		c.rollingMove(),
+		c.moveVanished(),
 	}
 }
 

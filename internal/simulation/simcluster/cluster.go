@@ -82,6 +82,8 @@ type Program interface {
 	WatchMinority(victim *Node, responds bool) (stop func())
 	// Recover follows docs/recovery.md after the damage of a trial has stopped the quorum. It returns the trial's outcome.
 	Recover(r Random) string
+	// PrepareCopy configures n, which has a copy of the disk of a running voter. It knows only the other copies.
+	PrepareCopy(n, original *Node, copies []*Node) Copy
 	// Finish is called after every node has made progress, for the last checks.
 	Finish()
 }
@@ -254,6 +256,9 @@ func (c *Cluster) run() {
 	c.Counts["checked: progress of a node"] += len(c.Nodes)
 	if checksService {
 		c.checkCallers()
+	}
+	if !c.DamageTrial && c.Has("copies are started", 3) {
+		c.startCopies()
 	}
 	if c.Hostile {
 		c.outlastMinority()
