@@ -179,6 +179,9 @@ func (c *command) request(ctx context.Context, method, url string, v any) error 
 	if err != nil {
 		return err
 	}
+	if err := checkScheme(url, t); err != nil {
+		return err
+	}
 	r, err := http.NewRequestWithContext(ctx, method, url, nil)
 	if err != nil {
 		return usageError{err}

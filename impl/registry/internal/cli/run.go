@@ -57,7 +57,12 @@ func (c *command) run() *cobra.Command {
   registry run --dir data1 --id 1 --voters 1@h1:9093,2@h2:9093,3@h3:9093 --peers 1=http://h1:8081,2=http://h2:8081,3=http://h3:8081 --objects /shared/images
   registry run --dir data --brokers kafka:9092 --topic kafkasql-journal --objects images`,
 		Args: noArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return c.serve(cmd.Context(), &f) },
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := checkUnused(cmd, &f); err != nil {
+				return err
+			}
+			return c.serve(cmd.Context(), &f)
+		},
 	}
 	f.to.add(cmd)
 	p := cmd.Flags()
@@ -83,6 +88,26 @@ func (c *command) run() *cobra.Command {
 	p.BoolVar(&f.digest, "state-digest", false, "store a digest of all rows in each checkpoint")
 	p.BoolVar(&f.accept, "accept-new-journal", false, "start with an empty database if all checkpoints belong to another journal")
 	return cmd
+}
+
+// checkUnused refuses a flag that would have no effect.
+func checkUnused(cmd *cobra.Command, f *runFlags) error {
+	for _, group := range []struct {
+		applies bool
+		why     string
+		flags   []string
+	}{
+		{len(f.brokers) > 0, "needs --brokers", []string{"topic", "allow-retention", "brokers-tls", "sasl-mechanism", "sasl-user", "sasl-password-file"}},
+		{len(f.brokers) == 0, "is for the embedded journal, and excludes --brokers", []string{"id", "voters", "peers", "cluster-id"}},
+		{f.objects != "", "needs --objects, the location of the checkpoints", []string{"trim", "state-digest"}},
+	} {
+		for _, name := range group.flags {
+			if flag := cmd.Flags().Lookup(name); !group.applies && flag.Value.String() != flag.DefValue {
+				return usageError{fmt.Errorf("--%s %s", name, group.why)}
+			}
+		}
+	}
+	return nil
 }
 
 // SpareThreads is the amount by which GOMAXPROCS exceeds the number of CPUs. Copying the database runs for a long
@@ -216,6 +241,9 @@ func (f *runFlags) journal(ctx context.Context) (j journal.Journal, quorum *jour
 		n, err := strconv.ParseInt(id, 10, 32)
 		if err != nil || !ok || u == "" {
 			return nil, nil, usageError{fmt.Errorf("--peers: %q is not id=URL", p)}
+		}
+		if err := checkScheme(u, f.tls); err != nil {
+			return nil, nil, err
 		}
 		peers[int32(n)] = strings.TrimSuffix(u, "/")
 	}

@@ -55,6 +55,14 @@ func clientOf(t *ssl.TLS) *http.Client {
 	return &http.Client{Transport: &http.Transport{DialTLSContext: dialer(t)}}
 }
 
+// checkScheme refuses a URL to which clientOf would send its requests without TLS, although t is set.
+func checkScheme(url string, t *ssl.TLS) error {
+	if t != nil && !strings.HasPrefix(strings.ToLower(url), "https://") {
+		return usageError{fmt.Errorf("--tls does not secure %s: use https://", url)}
+	}
+	return nil
+}
+
 // listenerOf adds TLS to a listener if t is not nil. Each connection uses the current certificates.
 func listenerOf(l net.Listener, t *ssl.TLS) net.Listener {
 	if t == nil {

@@ -104,3 +104,9 @@ func TestSASL(t *testing.T) {
 	_, url := serve(t, "--dir", t.TempDir(), "--brokers", c.ListenAddrs()[0], "--sasl-mechanism", "scram-sha-256", "--sasl-user", "registry", "--sasl-password-file", password)
 	require.Contains(t, do(t, 0, "checkpoint", "list", "--url", url), "CHECKPOINT")
 }
+
+func TestTLSNeedsHTTPS(t *testing.T) {
+	keys := keysOf(t, tlstest.NewAuthority(t, "us"), "1")
+	require.Contains(t, do(t, exitUsage, "trim", "--tls", keys), "use https://")
+	require.Contains(t, do(t, exitUsage, "run", "--dir", t.TempDir(), "--tls", keys, "--super-user", "User:CN=1", "--peers", "1=http://localhost:1"), "use https://")
+}
