@@ -75,7 +75,7 @@ var negatedRows = []planted.Fault{
 	{Name: "no-directory-id", What: "an unformatted node writes", Edits: []planted.Edit{startup("NodeID: node, Directory: newID()}", "NodeID: node}")}},
 	{Name: "snapshot-not-scanned", What: "it learns the id from", Edits: []planted.Edit{scanning("case m.SnapshotID.End > s.next:", "case false:")}},
 	{Name: "used-before-stored", What: "the id is persisted before use", Edits: []planted.Edit{
-		joining("\t<-d.begun\n\tif d.o.file", "\t<-d.begun\n\td.node.LearnClusterID(id)\n\tif d.o.file"),
+		joining("\tif d.o.file != nil {\n\t\tif err := d.o.storeID", "\td.node.LearnClusterID(id)\n\tif d.o.file != nil {\n\t\tif err := d.o.storeID"),
 	}},
 	{Name: "uncommitted-adopted", What: "only a committed id", Edits: []planted.Edit{scanning(" && batches.Batch().End <= int64(m.HighWatermark)", "")}},
 	{Name: "id-changes", What: "the id never changes", Edits: editsOf("id-of-others")},
