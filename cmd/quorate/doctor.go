@@ -22,6 +22,7 @@ func newDoctor() *cobra.Command {
 	var out reportFlags
 	var controllers, brokers, clientFile, controllerFile string
 	var timeout time.Duration
+	var allSegments bool
 	cmd := &cobra.Command{
 		Use:   "doctor [PATH...]",
 		Short: "Find out why a KRaft cluster is broken, and what to do next",
@@ -61,7 +62,11 @@ Exit codes: 0 the quorum and its metadata are healthy, 1 a cause or a symptom wa
 				return err
 			}
 			defer files.Close()
-			r := doctor.Examine(cmd.Context(), files, probe)
+			var options []doctor.Option
+			if allSegments {
+				options = append(options, doctor.AllSegments)
+			}
+			r := doctor.Examine(cmd.Context(), files, probe, options...)
 			progress.end()
 			if out.file == "" {
 				r.Width = terminalWidth(cmd.OutOrStdout())
@@ -78,6 +83,7 @@ Exit codes: 0 the quorum and its metadata are healthy, 1 a cause or a symptom wa
 	f.StringVar(&clientFile, "command-config", "", "properties `FILE` with security.protocol, ssl.* and sasl.* keys, or a node's configuration file")
 	f.StringVar(&controllerFile, "controller-config", "", "such a `FILE` for the controllers, if they need another login than the brokers")
 	f.DurationVar(&timeout, "timeout", 10*time.Second, "how long to wait for a leader, and for each response")
+	f.BoolVar(&allSegments, "all-segments", false, "validate all segments of the partitions, and not only the smallest 256 MiB")
 	out.register(cmd)
 	return cmd
 }

@@ -67,11 +67,14 @@ func (c *checker) disksMatch() {
 		c.holds("%s on disk", count(c.survey.Partitions, "partition"))
 	case c.survey != nil && c.survey.Partitions > 0:
 		c.unknown(fmt.Sprintf("%s on disk, with %s whose checksums were not read", count(c.survey.Partitions, "partition"), count(c.unreadSegments, "segment")),
-			"the result of kafka-dump-log.sh for the largest segments")
+			allSegments)
 	default:
 		c.unknown("no input reports a failed directory, but the partitions on disk were not compared", "the brokers' log directories")
 	}
 }
+
+// allSegments is the remedy for segments that were left unread.
+const allSegments = "the same input with -all-segments, which reads all of them"
 
 // explainsFailure reports whether the error before the failure of a log directory gives its reason in plain words.
 func (c *cluster) explainsFailure(n *node) bool {

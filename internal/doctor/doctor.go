@@ -96,8 +96,11 @@ type Report struct {
 const maxEvents = 1000
 
 // Examine diagnoses the files of a bundle and, if probe is not nil, the live nodes.
-func Examine(ctx context.Context, b *bundle.Bundle, probe *Probe) *Report {
-	r := &Report{cluster: &cluster{nodes: map[int32]*node{}, names: map[string]string{}, examined: time.Now()}}
+func Examine(ctx context.Context, b *bundle.Bundle, probe *Probe, options ...Option) *Report {
+	r := &Report{cluster: &cluster{nodes: map[int32]*node{}, names: map[string]string{}, examined: time.Now(), segmentBytes: maxSegmentBytes}}
+	for _, set := range options {
+		set(r.cluster)
+	}
 	text := *b
 	text.Files = slices.DeleteFunc(slices.Clone(b.Files), func(f bundle.File) bool { return metadatalog.IsDataFile(f.Name) || r.readConfiguration(f) })
 	r.readLogs(&text)

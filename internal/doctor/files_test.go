@@ -175,12 +175,13 @@ func TestUncheckedMetadata(t *testing.T) {
 	}
 }
 
-func TestUnreadSegmentsDoNotHold(t *testing.T) {
-	r := examine(t, newDisks(newScene("1, 2, 3")))
-	r.cluster.unreadSegments = 1
-	c := newChecker(r)
-	c.current = &Property{}
-	c.disksMatch()
-	require.Equal(t, Unknown, c.current.Status)
-	require.Contains(t, r.notExamined(), "the messages in 1 segment")
+func TestUnreadSegmentsGiveNoVerdict(t *testing.T) {
+	d := newDisks(newScene("1, 2, 3"))
+	few := func(c *cluster) { c.segmentBytes = 1 }
+	r := examineLive(t, d, nil, few)
+	expect(t, r, "unknown", "disks")
+	require.Equal(t, []string{allSegments}, r.Bring)
+	expect(t, examineLive(t, d, nil, few, AllSegments), "healthy", "")
+	d.flip("d4/" + offsetsTopic + "-0" + firstSegment)
+	expect(t, examineLive(t, d, nil, few, AllSegments), "lost-partition [4]", "disks")
 }

@@ -43,6 +43,8 @@ type cluster struct {
 	survey *recovery.Survey    // nil if the copies could not be compared
 	// unreadSegments counts the segments of partitions that were not validated.
 	unreadSegments int
+	// segmentBytes is how much of them may be read.
+	segmentBytes int64
 	// invalidOwners are the meta.properties files that Kafka would reject.
 	invalidOwners []owner
 	// names holds the name in reports of each directory's path.

@@ -19,7 +19,7 @@ import (
 // examine diagnoses files with the given names and contents.
 func examine(t *testing.T, files map[string]string) *Report { return examineLive(t, files, nil) }
 
-func examineLive(t *testing.T, files map[string]string, probe *Probe) *Report {
+func examineLive(t *testing.T, files map[string]string, probe *Probe, options ...Option) *Report {
 	dir := t.TempDir()
 	var names []string
 	for name, text := range files {
@@ -33,7 +33,7 @@ func examineLive(t *testing.T, files map[string]string, probe *Probe) *Report {
 	b, err := bundle.Open(names, nil)
 	require.NoError(t, err)
 	defer b.Close()
-	return Examine(t.Context(), b, probe)
+	return Examine(t.Context(), b, probe, options...)
 }
 
 // outcome returns the first cause, or else "healthy" or "unknown", and the report's text.

@@ -75,6 +75,9 @@ func (r *Report) conclude() {
 		r.Summary = "the metadata files are intact, but they do not show whether the nodes are running"
 	case open != nil:
 		r.Summary = open.Detail
+	case r.cluster.unreadSegments > 0:
+		r.Summary = fmt.Sprintf("node %d leads the quorum, but the checksums of %s were not read", leader, count(r.cluster.unreadSegments, "segment"))
+		r.Bring = []string{allSegments}
 	default:
 		r.Verdict, r.Summary, r.Bring = Healthy, fmt.Sprintf("node %d leads the quorum", leader), nil
 		if len(r.Live) == 0 {
@@ -105,9 +108,6 @@ func (r *Report) notExamined() (all []string) {
 	}
 	if len(r.Copies) == 0 {
 		all = append(all, "the metadata files")
-	}
-	if n := r.cluster.unreadSegments; n > 0 {
-		all = append(all, "the messages in "+count(n, "segment"))
 	}
 	return append(all, "producing and consuming", "consumer groups", "clients' settings and permissions", "retention", "free space", "performance")
 }
