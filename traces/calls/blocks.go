@@ -1,41 +1,71 @@
 package calls
 
-import "github.com/quorate/quorate/traces/internal/segments"
+import (
+	"fmt"
+	"slices"
 
-// Only the latest batches are remembered, so those of a node that lags far behind meet no others. This file compares them in blocks,
-// of which as many are remembered.
+	"github.com/quorate/quorate/traces/internal/segments"
+)
 
-// blockOffsets is the length of a block. A batch belongs to the block of its first offset.
-const blockOffsets = 1 << 10
+// Only the latest batches are remembered in full, so those of a node that lags far behind meet no others. This file compares them
+// with a short form of four bytes. Each batch has its own, since a process may begin or end at any offset.
 
-// block is the consecutive batches that a process has applied in one block.
+// A batch belongs to the block of its first offset. Its short form is its position in that block, followed by the top bits of its digest.
+const (
+	positionBits    = 10
+	shortDigestBits = 32 - positionBits
+)
+
+// block holds the batches that begin in one range of offsets, as the first process with some key applied them.
 type block struct {
-	number, end int64
-	digest      uint64
-	hasFirst    bool // the process has also applied the batch before them, or they begin the log
+	name    keyedOffset // its offset is the number of the block
+	batches []uint32    // sorted
+	at      position    // of the first one that was added
 }
 
-// addToBlock adds an applied batch to its block. If that completes the block before, it compares that one.
-func (s *Stream) addToBlock(it *segments.Item, n *node, digest uint64, at position) {
-	b, e := &n.block, it.Call
-	number, follows := e.Base/blockOffsets, e.Base == b.end
-	if follows && number > b.number && b.hasFirst {
-		s.compareBlock(it, n, at)
-	}
-	if !follows || number != b.number || e.Base == 0 {
-		*b = block{number: number, hasFirst: follows}
-	}
-	const prime = 0x100000001b3
-	b.digest, b.end = b.digest*prime+digest, e.End
+// blocks holds the latest blocks of a cluster.
+type blocks struct {
+	recent[keyedOffset, *block]
+	// All blocks that were forgotten have numbers from forgottenFrom up to, but not including, forgottenEnd.
+	forgottenFrom, forgottenEnd int64
 }
 
-func (s *Stream) compareBlock(it *segments.Item, n *node, at position) {
-	blocks, b := &s.group(it).blocks, &n.block
-	first, found := blocks.get(b.number, n.key)
-	if found != withSameKey {
-		blocks.put(b.number, report{digest: b.digest, key: n.key, process: n.process, at: at})
-	} else if first.digest != b.digest && s.v.Violation == nil {
-		s.v.reject(at, "StateIsReplay", "different batches were applied between the offsets %d and %d in %s:%d",
-			b.number*blockOffsets, b.end, first.at.file, first.at.line)
+// find returns a block, which may be new. It reports whether one with that name may have been forgotten.
+func (t *blocks) find(name keyedOffset, at position) (_ *block, isForgotten bool) {
+	if b, ok := t.get(name); ok {
+		return b, false
+	}
+	isForgotten = t.forgottenFrom <= name.offset && name.offset < t.forgottenEnd
+	if len(t.newer) == kept {
+		for old := range t.older {
+			if t.forgottenEnd == 0 {
+				t.forgottenFrom = old.offset
+			}
+			t.forgottenFrom, t.forgottenEnd = min(t.forgottenFrom, old.offset), max(t.forgottenEnd, old.offset+1)
+		}
+	}
+	b := &block{name: name, at: at}
+	t.put(name, b)
+	return b, isForgotten
+}
+
+// compareInBlock compares an applied batch with the short form for its offset, or adds that.
+func (s *Stream) compareInBlock(it *segments.Item, n *node, digest uint64, at position) {
+	base := it.Call.Base
+	if name := (keyedOffset{base >> positionBits, n.key}); n.block == nil || n.block.name != name {
+		var isForgotten bool
+		if n.block, isForgotten = s.group(it).blocks.find(name, at); isForgotten && s.v.State.Undecided == "" {
+			s.v.State.Undecided = fmt.Sprintf("the batch at offset %d in %s:%d lags too far behind to be compared: check the files of a shorter period",
+				base, at.file, at.line)
+		}
+	}
+	const spread = 0x9e3779b97f4a7c15
+	b, place := n.block, uint32(base)<<shortDigestBits
+	short := place | uint32(digest*spread>>(64-shortDigestBits))
+	switch i, _ := slices.BinarySearch(b.batches, place); {
+	case i == len(b.batches) || b.batches[i]>>shortDigestBits != place>>shortDigestBits:
+		b.batches = slices.Insert(b.batches, i, short)
+	case b.batches[i] != short && s.v.Violation == nil:
+		s.v.reject(at, "StateIsReplay", "a different batch was applied at offset %d, in or after %s:%d", base, b.at.file, b.at.line)
 	}
 }

@@ -28,7 +28,8 @@ type StateStats struct {
 	LoadsCompared int `json:"loadsCompared"`
 	// OtherKey counts what other processes have reported too, but only with digests of another key or version.
 	OtherKey Uncompared `json:"notCompared,omitzero"`
-	// Undecided describes the first difference of states that may be only in the settings that Kafka drops.
+	// Undecided describes the first difference of states that may be only in the settings that Kafka drops, or the first
+	// batch that lags too far behind to be compared.
 	Undecided string `json:"undecided,omitempty"`
 }
 
@@ -54,7 +55,7 @@ type node struct {
 	committed int64   // the highest offset that its replica has known to be committed
 	led       []int32 // the last epochs that it has led
 	counted   int64   // the records below this offset have been matched with appends
-	block     block   // the batches that it has applied last
+	block     *block  // of the batch that it has applied last
 	// These fields are used only if the results of appends are recorded.
 	records recent[int64, record]
 	appends recent[uint64, proposals]
@@ -69,8 +70,9 @@ type proposals struct {
 // agreed holds what the nodes of one cluster have reported, by offset. Snapshots are kept apart from other states,
 // because they are few and may be loaded much later.
 type agreed struct {
-	batches, blocks, states, snapshots reports
-	epochs                             []epochRange
+	batches, states, snapshots reports
+	blocks                     blocks
+	epochs                     []epochRange
 }
 
 // Result returns the result so far.
@@ -191,7 +193,7 @@ func (s *Stream) apply(it *segments.Item, n *node, at position) {
 	default:
 		batches.put(e.Base, report{digest: digest, key: n.key, process: n.process, at: at})
 	}
-	s.addToBlock(it, n, digest, at)
+	s.compareInBlock(it, n, digest, at)
 	for i, digest := range e.Records {
 		n.records.put(e.Base+int64(i), record{epoch: e.Epoch, digest: digest})
 		if e.Base >= n.counted && slices.Contains(n.led, e.Epoch) {
