@@ -17,6 +17,8 @@ import (
 
 const secured = "clusterId=chart,firstNodeId=100,tls.secretName=certificates,sasl.secretName=logins"
 
+const recording = `config.quorate\.trace\.dir=/var/lib/kraftd/traces`
+
 type apiServer struct{ url, authority string }
 
 // startAPIServer starts an API server, and points KUBECONFIG at it. Its namespace kafka has the PodSecurity level
@@ -45,6 +47,26 @@ func startAPIServer(t *testing.T, mode string) apiServer {
 	return apiServer{"https://" + api, ca.PEM}
 }
 
+// TestChartGivesRecordingsAKey checks that controllers which record share a key.
+func TestChartGivesRecordingsAKey(t *testing.T) {
+	const open = "clusterId=x,open=true"
+	for values, want := range map[string]struct{ hasKey, isCreated bool }{
+		"replicas=3": {},
+		recording:    {true, true},
+		"env[0].name=KAFKA_QUORATE_TRACE_FILE,env[0].value=/var/lib/kraftd/events": {true, true},
+		recording + ",trace=null":                                {true, true},
+		recording + ",trace.secretName=own":                      {true, false},
+		recording + `,config.quorate\.trace\.key\.file=/own.key`: {true, false},
+	} {
+		out := run(t, "helm", "template", "q", "chart", "--set", open+","+values)
+		require.Equal(t, want.hasKey, strings.Contains(out, "KAFKA_QUORATE_TRACE_KEY_FILE"), values)
+		for _, part := range []string{"kind: Secret", `secretName: "q-kraftd-trace"`} {
+			require.Equal(t, want.isCreated, strings.Contains(out, part), "%s: %s", values, part)
+		}
+		require.Equal(t, strings.Contains(out, "/etc/kraftd/trace/trace.key"), strings.Contains(out, "mountPath: /etc/kraftd/trace,"), values)
+	}
+}
+
 // TestChartOnAPIServer installs and upgrades the chart in a namespace that admits only restricted pods. There is no
 // kubelet, so no pod runs.
 func TestChartOnAPIServer(t *testing.T) {
@@ -60,7 +82,7 @@ func TestChartOnAPIServer(t *testing.T) {
 	}
 	startAPIServer(t, "warn")
 
-	for _, args := range [][]string{{"--set", "clusterId=x,open=true,antiAffinity=preferred"}, {"--set", secured + ",tls.passwordKey=password,trace.secretName=key", "--is-upgrade"}} {
+	for _, args := range [][]string{{"--set", "clusterId=x,open=true,antiAffinity=preferred," + recording}, {"--set", secured + ",tls.passwordKey=password,trace.secretName=key", "--is-upgrade"}} {
 		manifest := write(t, t.TempDir(), "manifest.yaml", run(t, "helm", append([]string{"template", "q", "chart"}, args...)...))
 		t.Log(run(t, "kubectl", "apply", "--dry-run=server", "--validate=strict", "--warnings-as-errors", "-f", manifest))
 	}
@@ -68,7 +90,9 @@ func TestChartOnAPIServer(t *testing.T) {
 		return run(t, "kubectl", "get", "configmap/q-kraftd-quorum", "statefulset/q-kraftd", "-o",
 			"jsonpath={.items[0].data.KAFKA_QUORATE_FORMAT} {.items[1].spec.replicas} {.items[1].spec.template}")
 	}
-	notes := run(t, "helm", "install", "q", "chart", "--set", secured)
+	notes := run(t, "helm", "install", "q", "chart", "--set", secured+","+recording)
+	traceKey := func() string { return run(t, "kubectl", "get", "secret/q-kraftd-trace", "-o", "jsonpath={.data}") }
+	firstKey := traceKey()
 	template, ok := strings.CutPrefix(state(), "bootstrap 3 ")
 	require.True(t, ok)
 	_, step, ok := strings.Cut(strings.ReplaceAll(notes, "CHART", "chart"), "  helm ")
@@ -78,6 +102,7 @@ func TestChartOnAPIServer(t *testing.T) {
 	run(t, "helm", "rollback", "q", "1") // any other upgrade must switch creation off too
 	run(t, "helm", "upgrade", "q", "chart", "--reuse-values", "--set", "replicas=5")
 	require.Equal(t, "auto 5 "+template, state(), "scaling restarts no pod")
+	require.Equal(t, firstKey, traceKey())
 	// The job that removes the voters never runs here, so the pods must stay.
 	require.Error(t, exec.Command("helm", "upgrade", "q", "chart", "--reuse-values", "--set", "replicas=3", "--timeout=2s").Run())
 	require.Contains(t, run(t, "kubectl", "get", "job/q-kraftd-scale-down", "-o", "yaml"), "--controller-ids=100,101,102\n")

@@ -46,8 +46,8 @@ sasl:
   mechanisms: [PLAIN]
 
 trace:
-  # A secret with the key of the recordings' digests, as from `openssl rand -hex 32`. Set it if `config` has
-  # quorate.trace.dir or quorate.trace.file: without a shared key, `quorate trace check` gives no verdict.
+  # A secret with the key of the recordings' digests, as from `openssl rand -hex 32`. If empty, the chart creates one when the
+  # controllers record. Set it with tools that only render, since each rendering would have another key.
   secretName: ""
   key: trace.key
 

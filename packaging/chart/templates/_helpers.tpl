@@ -91,8 +91,8 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- $_ := set $keys "sasl.enabled.mechanisms" (join "," .Values.sasl.mechanisms) }}
 {{- $_ := set $keys "sasl.mechanism.controller.protocol" "PLAIN" }}
 {{- end }}
-{{- if (.Values.trace | default dict).secretName }}{{/* --reuse-values of an older release has no trace */}}
-{{- $_ := set $keys "quorate.trace.key.file" (print "/etc/kraftd/trace/" (.Values.trace.key | default "trace.key")) }}
+{{- if include "kraftd.traceSecret" . }}
+{{- $_ := set $keys "quorate.trace.key.file" (print "/etc/kraftd/trace/" (include "kraftd.traceKey" .)) }}
 {{- end }}
 {{- range $key, $value := .Values.config }}
 {{- if has $key (list "node.id" "log.dirs" "metadata.log.dir" "controller.quorum.voters" "controller.quorum.bootstrap.servers" "advertised.listeners" "quorate.format") }}
@@ -121,6 +121,9 @@ volumes:
 {{- with (get $.Values $name | default dict).secretName }}
   - {name: {{ $name }}, secret: {secretName: {{ quote . }}}}
 {{- end }}
+{{- end }}
+{{- with include "kraftd.ownTraceSecret" . }}{{/* optional, since a hook may run before it exists */}}
+  - {name: trace, secret: {secretName: {{ quote . }}, optional: true}}
 {{- end }}
 {{- end }}
 
@@ -156,10 +159,28 @@ securityContext:
 
 {{- define "kraftd.mounts" -}}
 {{- range $name := list "tls" "sasl" "trace" }}
-{{- if (get $.Values $name | default dict).secretName }}
+{{- if or (get $.Values $name | default dict).secretName (and (eq $name "trace") (include "kraftd.ownTraceSecret" $)) }}
 - {name: {{ $name }}, mountPath: /etc/kraftd/{{ $name }}, readOnly: true}
 {{- end }}
 {{- end }}
+{{- end }}
+
+{{/* The secret that the chart creates if the controllers record, and were given no key. --reuse-values of an older release has no trace. */}}
+{{- define "kraftd.ownTraceSecret" -}}
+{{- $set := dict }}
+{{- range $key, $value := .Values.config }}{{ $_ := set $set (print "KAFKA_" ($key | replace "." "_" | upper)) $value }}{{ end }}
+{{- range .Values.env }}{{ $_ := set $set .name (or .value .valueFrom) }}{{ end }}
+{{- if and (or $set.KAFKA_QUORATE_TRACE_DIR $set.KAFKA_QUORATE_TRACE_FILE) (not $set.KAFKA_QUORATE_TRACE_KEY_FILE) (not (.Values.trace | default dict).secretName) }}
+{{- include "kraftd.name" . }}-trace
+{{- end }}
+{{- end }}
+
+{{- define "kraftd.traceSecret" -}}
+{{ (.Values.trace | default dict).secretName | default (include "kraftd.ownTraceSecret" .) }}
+{{- end }}
+
+{{- define "kraftd.traceKey" -}}
+{{ (.Values.trace | default dict).key | default "trace.key" }}
 {{- end }}
 
 {{/* "true" if empty controllers may create a quorum. */}}
