@@ -119,6 +119,11 @@ func TestHistoriesBehindLinks(t *testing.T) {
 	code, stdout, stderr := quorate("history", "check", "-together", "-json", "run")
 	assert.Equal(t, exitViolated, code, stdout+stderr)
 	assert.Contains(t, stdout, `"files":["run/host1/history.ndjson","run/host2/history.ndjson"]`)
+
+	require.NoError(t, os.Symlink("unmounted", "run/host1/client-2.ndjson"))
+	code, _, stderr = quorate("history", "check", "run/host1")
+	assert.Equal(t, exitUsage, code)
+	assert.Contains(t, stderr, "client-2.ndjson")
 }
 
 // A history of Jepsen does not say how its registers begin, and its values are equal as Clojure's are.
