@@ -60,9 +60,9 @@ func (m Map[K, V]) Len() int { return len(m.c.Items) }
 // of a function whose result depends on the order.
 func (m Map[K, V]) All() iter.Seq2[K, V] {
 	return func(yield func(K, V) bool) {
-		items := value.Listed(m.c.Items)
+		items, order := m.c.Items, value.LoopOrder(len(m.c.Items))
 		for i := range items {
-			if e := &items[i]; !yield(e.Key, e.Value) {
+			if e := &items[order.At(i)]; !yield(e.Key, e.Value) {
 				return
 			}
 		}
@@ -72,9 +72,9 @@ func (m Map[K, V]) All() iter.Seq2[K, V] {
 // Keys returns the keys, in no particular order.
 func (m Map[K, V]) Keys() iter.Seq[K] {
 	return func(yield func(K) bool) {
-		items := value.Listed(m.c.Items)
+		items, order := m.c.Items, value.LoopOrder(len(m.c.Items))
 		for i := range items {
-			if !yield(items[i].Key) {
+			if !yield(items[order.At(i)].Key) {
 				return
 			}
 		}
@@ -84,9 +84,9 @@ func (m Map[K, V]) Keys() iter.Seq[K] {
 // Values returns the values, in no particular order.
 func (m Map[K, V]) Values() iter.Seq[V] {
 	return func(yield func(V) bool) {
-		items := value.Listed(m.c.Items)
+		items, order := m.c.Items, value.LoopOrder(len(m.c.Items))
 		for i := range items {
-			if !yield(items[i].Value) {
+			if !yield(items[order.At(i)].Value) {
 				return
 			}
 		}

@@ -130,8 +130,17 @@ func (n *Network[M]) Broadcast(from Actor, to []Actor, body M) {
 
 // Drop removes the messages for which drop returns true, such as those to an actor that crashes.
 func (n *Network[M]) Drop(drop func(e Envelope[M]) bool) {
-	n.c.Order.RequireItems()
-	n.c.Items = slices.Clip(slices.DeleteFunc(slices.Clone(n.c.Items), drop))
+	order, isDropped := n.loopOrder(), make([]bool, len(n.c.Items))
+	for i := range n.c.Items {
+		isDropped[order.At(i)] = drop(n.c.Items[order.At(i)])
+	}
+	kept := slices.Clone(n.c.Items)[:0]
+	for i, e := range n.c.Items {
+		if !isDropped[i] {
+			kept = append(kept, e)
+		}
+	}
+	n.c.Items = slices.Clip(kept)
 }
 
 // Len returns the number of messages in flight.
@@ -146,27 +155,31 @@ func (n Network[M]) Len() int {
 func (n Network[M]) All() iter.Seq[Envelope[M]] {
 	// With the check inside the iterator, the compiler inlines both, and a loop allocates nothing.
 	return func(yield func(Envelope[M]) bool) {
-		n.c.Order.RequireItems()
-		items := value.Listed(n.c.Items)
-		if n.FIFO && unsafe.SliceData(items) != unsafe.SliceData(n.c.Items) {
-			restoreQueues(items, n.c.Items)
-		}
-		for _, e := range items {
-			if !yield(e) {
+		order := n.loopOrder()
+		for i := range n.c.Items {
+			if !yield(n.c.Items[order.At(i)]) {
 				return
 			}
 		}
 	}
 }
 
-// restoreQueues gives the messages of each link their original order again. The links keep their positions in reordered.
-func restoreQueues[M any](reordered, original []Envelope[M]) {
-	left := slices.Clone(original)
-	for i := range reordered {
-		first := slices.IndexFunc(left, func(e Envelope[M]) bool { return e.onLinkOf(&reordered[i]) })
-		reordered[i] = left[first]
-		left = slices.Delete(left, first, first+1)
+// loopOrder returns the order for a loop over the messages. Under FIFO, those of each link keep theirs.
+func (n *Network[M]) loopOrder() value.Positions {
+	n.c.Order.RequireItems()
+	order, items := value.LoopOrder(len(n.c.Items)), n.c.Items
+	if order == nil || !n.FIFO {
+		return order
 	}
+	kept, taken := make(value.Positions, len(order)), make([]bool, len(order))
+	for i, from := range order {
+		first := 0
+		for taken[first] || !items[first].onLinkOf(&items[from]) {
+			first++
+		}
+		kept[i], taken[first] = int32(first), true
+	}
+	return kept
 }
 
 // Receive adds an action that delivers a message of a network to handle, which returns false to refuse the message:

@@ -322,6 +322,76 @@ func TestEmptySlicesOfALargeModel(t *testing.T) {
 	require.Contains(t, warns(t, build(func(queue []int) bool { return queue == nil })), `Assume("empty slices"`)
 }
 
+// One state of a large model tells an empty slice from a nil one, many steps after the slice became empty.
+func TestEmptySliceInOneState(t *testing.T) {
+	type state struct {
+		A, B   int
+		Queues [2][]int `model:"by=Actor"`
+		IsBad  bool
+	}
+	build := func(isBad func(queue []int) bool) *model.Model[state] {
+		m := model.New("queue", state{Queues: [2][]int{{1}, {1}}})
+		m.Action("A", func(s *state) bool { s.A++; return s.A <= 150 })
+		m.Action("B", func(s *state) bool { s.B++; return s.B <= 150 })
+		model.Action(m, "Take", []model.Actor{0, 1}, func(s *state, a model.Actor) bool {
+			had := len(s.Queues[a]) > 0
+			s.Queues[a] = s.Queues[a][:0]
+			return had && s.A+s.B == 0
+		})
+		model.Action(m, "Look", []model.Actor{0, 1}, func(s *state, a model.Actor) bool {
+			s.IsBad = s.A == 77 && s.B == 91 && isBad(s.Queues[a])
+			return true
+		})
+		m.Invariant("Good", func(s *state) bool { return !s.IsBad })
+		return m
+	}
+	for _, isSymmetric := range []bool{false, true} {
+		check := func(isBad func([]int) bool) (*model.Result, error) {
+			m := build(isBad)
+			if isSymmetric {
+				model.Symmetric(m, []model.Actor{0, 1})
+				m.Assume("sampled symmetry", "the queues are alike")
+			}
+			return m.Check(checker.Options{Symmetry: isSymmetric})
+		}
+		r, err := check(func(queue []int) bool { return len(queue) > 1 })
+		require.NoError(t, err)
+		require.Contains(t, r.Safety.Checks[len(r.Safety.Checks)-1], "keeps nil and empty slices apart, confirmed the verdict")
+		_, err = check(func(queue []int) bool { return queue != nil && len(queue) == 0 })
+		require.ErrorContains(t, err, "the model distinguishes a nil slice from an empty one")
+	}
+}
+
+// The function that Filter or Drop calls may remember its earlier calls, and so choose by the order.
+func TestOrderOfFilterAndDrop(t *testing.T) {
+	type state struct {
+		Set     model.Set[int]
+		Network model.Network[int]
+	}
+	for name, step := range map[string]func(*state, func(int) bool){
+		"Filter": func(s *state, is func(int) bool) { s.Set = s.Set.Filter(is) },
+		"Drop": func(s *state, is func(int) bool) {
+			s.Network.Drop(func(e model.Envelope[int]) bool { return is(e.Body) })
+		},
+	} {
+		build := func(takesFirst bool) *model.Model[state] {
+			first := state{Set: model.SetOf(1, 2)}
+			first.Network.Send(0, 1, 1)
+			first.Network.Send(0, 1, 2)
+			m := model.New("choice", first)
+			m.Action(name, func(s *state) bool {
+				calls := 0
+				step(s, func(item int) bool { calls++; return takesFirst && calls == 1 || !takesFirst && item == 1 })
+				return true
+			})
+			m.Invariant("Few", func(s *state) bool { return s.Set.Len() <= 2 })
+			return m
+		}
+		passes(t, build(false))
+		require.Contains(t, warns(t, build(true)), `Assume("order in action `+name)
+	}
+}
+
 func TestScopeOfFairness(t *testing.T) {
 	// An attempt either ends the run, or counts a failure.
 	upload := func(scope func(*model.Rule[int]) *model.Rule[int]) *model.Model[int] {

@@ -35,7 +35,15 @@ func (s *Set[T]) Remove(item T) bool {
 func (s Set[T]) Has(item T) bool { return value.Index(&s.c, item) >= 0 }
 
 // Any reports whether is returns true for some item.
-func (s Set[T]) Any(is func(T) bool) bool { return slices.ContainsFunc(value.Listed(s.c.Items), is) }
+func (s Set[T]) Any(is func(T) bool) bool {
+	order := value.LoopOrder(len(s.c.Items))
+	for i := range s.c.Items {
+		if is(s.c.Items[order.At(i)]) {
+			return true
+		}
+	}
+	return false
+}
 
 // Union returns the items that are in either set.
 func (s Set[T]) Union(other Set[T]) Set[T] {
@@ -46,17 +54,21 @@ func (s Set[T]) Union(other Set[T]) Set[T] {
 }
 
 // Intersection returns the items that are in both sets.
-func (s Set[T]) Intersection(other Set[T]) Set[T] { return s.Filter(other.Has) }
+func (s Set[T]) Intersection(other Set[T]) Set[T] { return s.filter(nil, other.Has) }
 
 // Difference returns the items that are not in the other set.
 func (s Set[T]) Difference(other Set[T]) Set[T] {
-	return s.Filter(func(item T) bool { return !other.Has(item) })
+	return s.filter(nil, func(item T) bool { return !other.Has(item) })
 }
 
 // Filter returns the items for which keep returns true.
 func (s Set[T]) Filter(keep func(T) bool) (kept Set[T]) {
-	for _, item := range s.c.Items {
-		if keep(item) {
+	return s.filter(value.LoopOrder(s.Len()), keep)
+}
+
+func (s Set[T]) filter(order value.Positions, keep func(T) bool) (kept Set[T]) {
+	for i := range s.c.Items {
+		if item := s.c.Items[order.At(i)]; keep(item) {
 			kept.Add(item)
 		}
 	}
@@ -78,8 +90,9 @@ func (s Set[T]) Len() int { return len(s.c.Items) }
 func (s Set[T]) All() iter.Seq[T] {
 	// With the work inside the iterator, the compiler inlines both, and a loop allocates nothing.
 	return func(yield func(T) bool) {
-		for _, item := range value.Listed(s.c.Items) {
-			if !yield(item) {
+		order := value.LoopOrder(len(s.c.Items))
+		for i := range s.c.Items {
+			if !yield(s.c.Items[order.At(i)]) {
 				return
 			}
 		}
@@ -87,4 +100,10 @@ func (s Set[T]) All() iter.Seq[T] {
 }
 
 // Slice returns the items in a new slice, in no particular order.
-func (s Set[T]) Slice() []T { return slices.Clone(value.Listed(s.c.Items)) }
+func (s Set[T]) Slice() []T {
+	items := slices.Clone(s.c.Items)
+	for i, from := range value.LoopOrder(len(items)) {
+		items[i] = s.c.Items[from]
+	}
+	return items
+}

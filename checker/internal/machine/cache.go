@@ -294,5 +294,6 @@ func (c *cache) commit(s *Step) {
 		c.noteUnmonitored(r)
 	}
 	s.State = c.next.appendTo(room[:0])
+	w.journal.noteStep(s)
 	w.emit(s)
 }

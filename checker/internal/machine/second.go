@@ -9,7 +9,6 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/explore"
 	"github.com/quorate/quorate/checker/internal/store"
-	"github.com/quorate/quorate/checker/internal/value"
 	"github.com/quorate/quorate/checker/report"
 )
 
@@ -91,19 +90,6 @@ func (d *Definition) text(state []byte) string {
 	return "{" + strings.Join(parts, ", ") + "}"
 }
 
-// emptied reports whether the search has stored an empty slice as nil.
-func (a *audit) emptied() bool {
-	var scratch value.Scratch
-	var encoded []byte
-	for _, s := range a.setup.d.initial {
-		encoded = scratch.Append(encoded[:0], a.setup.d.codec, s)
-	}
-	return scratch.Emptied || a.anyJournal(func(j *journal) bool {
-		c := j.worker.cache
-		return j.worker.scratch.Emptied || c != nil && (c.encoder.Emptied || c.evaluator.scratch.Emptied)
-	})
-}
-
 // searchAgain confirms the pass of a small model where no test of single calls can: if the model may distinguish nil
 // from empty slices, may have been edited since a checkpoint, or has a symmetry that was tested only in a sample.
 func (a *audit) searchAgain(r *checker.Result, sampledSymmetry bool) error {
@@ -129,11 +115,11 @@ func (a *audit) searchAgain(r *checker.Result, sampledSymmetry bool) error {
 			extent = fmt.Sprintf("found no difference in its first %d states", states)
 		}
 		r.Checks = append(r.Checks, "a second search, which uses no symmetry and keeps nil and empty slices apart, "+extent)
-	case emptied:
-		r.Checks = append(r.Checks, "empty slices are stored as nil, and were compared with nil ones after a sample of the states")
 	}
 	if emptied && !complete {
-		a.findings.warn(a.distinguishesNil()...)
+		if err := a.testEmptySlices(r); err != nil {
+			return err
+		}
 	}
 	if sampledSymmetry && !complete {
 		a.findings.warn(sampled)
@@ -141,51 +127,8 @@ func (a *audit) searchAgain(r *checker.Result, sampledSymmetry bool) error {
 	return nil
 }
 
-// distinguishesNil warns if a step from a sampled state leaves an empty slice, which the model then treats unlike a nil one.
-func (a *audit) distinguishesNil() []Warning {
-	const sampled, mostCompared = 1024, 4096
-	d := a.setup.d
-	decoder, merging, strict := a.setup.newWorker(), d.auditor(a.setup.drop), d.auditor(a.setup.drop)
-	strict.scratch.Strict = true
-	var scratch value.Scratch
-	stored := func(state []byte) []byte { return scratch.Append(nil, d.codec, d.Decode(state)) }
-	outcomeIn := func(w *Worker, state []byte) outcome {
-		var steps uint64
-		o := w.observe(string(state), func(s *Step) { steps += store.HashBytes(stored(s.State), uint64(s.Action)) })
-		o.steps = steps
-		return o
-	}
-	var emptied [][]byte
-	note := func(s *Step) {
-		if len(emptied) < mostCompared && len(stored(s.State)) < len(s.State) { // An empty slice has a longer encoding.
-			emptied = append(emptied, slices.Clone(s.State))
-		}
-	}
-	for _, initial := range d.initial[:min(len(d.initial), sampled)] {
-		note(&Step{State: strict.scratch.Append(nil, d.codec, initial)})
-	}
-	for _, state := range append(a.rareStates(), a.sample.list(sampled)...) {
-		strict.observe(string(decoder.plainOf(stringBytes(state))), note)
-	}
-	for _, state := range emptied {
-		if outcomeIn(strict, state) != outcomeIn(merging, stored(state)) {
-			return []Warning{{
-				Name:    "empty slices",
-				Finding: "the model treats an empty slice unlike a nil one, as which the search has stored it. The state: " + d.text(stored(state)),
-				Remedy:  "test len instead of nil, and add a bool to the state if the difference matters",
-			}}
-		}
-	}
-	return nil
-}
-
-// secondSearch merges no states. It returns the number that it has visited. thorough lifts maxSymmetricWork.
-func (a *audit) secondSearch(r *checker.Result, thorough bool) (visited int, complete bool, err error) {
-	d, expected := a.setup.d, int(r.Distinct)
-	if a.Symmetry {
-		expected = min(expected*d.permutations, maxAudited)
-	}
-	var holding, reached contract.PropSet
+// verdictsOf returns the invariants that a result says hold, and the goals that it says were reached.
+func (d *Definition) verdictsOf(r *checker.Result) (holding, reached contract.PropSet) {
 	for i, p := range d.properties {
 		verdict := func(v string) bool {
 			return slices.ContainsFunc(r.Properties, func(q report.PropertyResult) bool { return q.Name == p.Name && q.Verdict == v })
@@ -196,6 +139,16 @@ func (a *audit) secondSearch(r *checker.Result, thorough bool) (visited int, com
 			reached = reached.With(i)
 		}
 	}
+	return holding, reached
+}
+
+// secondSearch merges no states. It returns the number that it has visited. thorough lifts maxSymmetricWork.
+func (a *audit) secondSearch(r *checker.Result, thorough bool) (visited int, complete bool, err error) {
+	d, expected := a.setup.d, int(r.Distinct)
+	if a.Symmetry {
+		expected = min(expected*d.permutations, maxAudited)
+	}
+	holding, reached := d.verdictsOf(r)
 	w := d.auditor(a.setup.drop)
 	w.scratch.Strict = true
 	var states []string

@@ -230,6 +230,7 @@ func (w *Worker) commit(action contract.ActionID, args uint32, actor int, argume
 	if !w.plain {
 		w.checkStep(s)
 	}
+	w.journal.noteStep(s)
 	w.emit(s)
 	w.scratch.Release()
 }

@@ -185,8 +185,9 @@ func (p *Permuter) permuteComposite(out, b []byte, o *op) (_, rest []byte) {
 func (p *Permuter) permuteElements(out, b []byte, o *op) (_, rest []byte) {
 	n := uint64(o.n)
 	if o.kind == opSlice {
+		length := b // It is copied, since a strict encoding has two forms of 0.
 		n, b = uvarint(b)
-		out = binary.AppendUvarint(out, n)
+		out = append(out, length[:len(length)-len(b)]...)
 	}
 	if o.domain == 0 {
 		for range n {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"math/rand/v2"
 	"runtime/pprof"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"unsafe"
@@ -50,14 +49,22 @@ type Reordering struct {
 	round  int
 	loops  int
 	random *rand.Rand
+	// The orders that were drawn before, by the number of items. Reusing one costs no time for each item.
+	reversed [mostKept + 1]Positions
+	shuffled [mostKept + 1][]Positions
 }
+
+// A Reordering keeps keptShuffles orders for each number of items up to mostKept.
+const mostKept, keptShuffles = 128, 256
 
 // Attach applies r to the calling goroutine until it calls detach.
 func (r *Reordering) Attach() (detach func()) {
 	before := goroutineLabels()
 	pprof.SetGoroutineLabels(pprof.WithLabels(context.Background(), pprof.Labels("checker", "audit")))
 	labels := goroutineLabels()
-	r.random = rand.New(rand.NewPCG(1, 1))
+	if r.random == nil {
+		r.random = rand.New(rand.NewPCG(1, 1))
+	}
 	reorderings.Store(labels, r)
 	hooks.Add(attached)
 	return func() {
@@ -76,23 +83,31 @@ func (r *Reordering) SetRound(round int) (loops int) {
 	return loops
 }
 
-// Listed returns the items of a collection in the order for a loop. The caller must not change them.
-func Listed[T any](items []T) []T {
-	if hooks.Load() == 0 {
-		return items
+// Positions is an order of the items of a collection. nil is the one that they have in memory.
+type Positions []int32
+
+// At returns the position of the item that a loop visits as its ith.
+func (p Positions) At(i int) int {
+	if p == nil {
+		return i
 	}
-	return reordered(items)
+	return int(p[i])
+}
+
+// LoopOrder returns the order for a loop over n items. The caller must not change it.
+func LoopOrder(n int) Positions {
+	if hooks.Load() == 0 {
+		return nil
+	}
+	return reordered(n)
 }
 
 //go:noinline
-func reordered[T any](items []T) []T {
-	r := reorderingOf(len(items))
-	if r == nil {
-		return items
+func reordered(n int) Positions {
+	if r := reorderingOf(n); r != nil {
+		return r.next(n)
 	}
-	other := slices.Clone(items)
-	r.permute(len(other), func(i, j int) { other[i], other[j] = other[j], other[i] })
-	return other
+	return nil
 }
 
 // reorderingOf returns the Reordering that applies to a loop of the calling goroutine over n items, or nil.
@@ -116,15 +131,34 @@ func reorderingOf(n int) *Reordering {
 	return r
 }
 
-func (r *Reordering) permute(n int, swap func(i, j int)) {
+// next returns the order for a loop over n items.
+func (r *Reordering) next(n int) Positions {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.loops++
+	if n > mostKept {
+		return r.draw(n)
+	}
+	kept := &r.reversed[n]
 	if r.round > 1 {
-		r.random.Shuffle(n, swap)
-		return
+		if r.shuffled[n] == nil {
+			r.shuffled[n] = make([]Positions, keptShuffles)
+		}
+		kept = &r.shuffled[n][r.random.IntN(keptShuffles)]
 	}
-	for i := range n / 2 {
-		swap(i, n-1-i)
+	if *kept == nil {
+		*kept = r.draw(n)
 	}
+	return *kept
+}
+
+func (r *Reordering) draw(n int) Positions {
+	p := make(Positions, n)
+	for i := range p {
+		p[i] = int32(n - 1 - i)
+	}
+	if r.round > 1 {
+		r.random.Shuffle(n, func(i, j int) { p[i], p[j] = p[j], p[i] })
+	}
+	return p
 }
