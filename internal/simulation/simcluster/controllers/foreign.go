@@ -13,7 +13,7 @@ import (
 // same node ids, and a later epoch.
 func ForeignRequests(from, to int32) []kmsg.Request {
 	const topic, epoch = "__cluster_metadata", 1000
-	cluster := new(otherClusterID)
+	cluster := new(otherClusterID(0))
 	fetch := kmsg.NewPtrFetchRequest()
 	fetch.ClusterID, fetch.ReplicaState.ID = cluster, from
 	fetch.Topics = []kmsg.FetchRequestTopic{{

@@ -21,8 +21,7 @@ import (
 // In a run with [Program.Discovery], a careless operator adds unformatted nodes, beside a second cluster.
 
 const (
-	otherHost      = "other.test"
-	otherClusterID = "AAAAAAAAAAAAAAAAAAAAzw"
+	otherHost = "other.test"
 	// OtherTraceDir has the recording of the other cluster, below [simhost.SharedDir].
 	OtherTraceDir = "traces-other"
 	// newcomersPerRun keeps five founders and their newcomers within the replicas that the validator follows.
@@ -38,6 +37,10 @@ const (
 	NewcomerDecided     = "action: newcomer-holds-only-copy"
 	NewcomerChecked     = "checked: log of a newcomer"
 )
+
+// otherClusterID differs between runs. Each has only one recording of that cluster, so with one id, two runs would look like two
+// leaders of one cluster.
+func otherClusterID(seed uint64) string { return fmt.Sprintf("A%020dw", seed) }
 
 // newcomer is an unformatted node, with the clusters that its bootstrap servers belong to.
 type newcomer struct{ listsOurs, listsOther bool }
@@ -104,7 +107,7 @@ func (k *Program) startOtherCluster(r simcluster.Random) *simhost.Computer {
 			if computer.IsOff() {
 				continue
 			}
-			p := computer.Start("CLUSTER_ID=" + otherClusterID)
+			p := computer.Start("CLUSTER_ID=" + otherClusterID(k.c.Seed))
 			err := c.CallIn(p, 0, func(ctx context.Context) error {
 				defer context.AfterFunc(ctx, p.Kill)()
 				return start(p, io.Discard, io.Discard, ConfigFlags())
@@ -187,7 +190,7 @@ func (k *Program) admit(r simcluster.Random, n *simcluster.Node) (admitted bool)
 	c.Stop(n)
 	dirs, err := metaprops.Load(n.Computer.Disk(), strings.Split(k.settings["log.dirs"].(string), ","))
 	c.Must(err)
-	if dirs.ClusterID() == otherClusterID {
+	if dirs.ClusterID() == otherClusterID(k.c.Seed) {
 		k.checkUnmixed(n, c.Nodes[0].Name, differential.ClusterID)
 		return false
 	}
@@ -195,11 +198,11 @@ func (k *Program) admit(r simcluster.Random, n *simcluster.Node) (admitted bool)
 	if dirs.ClusterID() == "" && (!k.logHasClusterID() || r.OneIn(3)) {
 		k.mustFormat[n] = true
 		c.Counts[NewcomerFormatted]++
-		k.checkUnmixed(n, otherHost, otherClusterID) // format keeps a log
+		k.checkUnmixed(n, otherHost, otherClusterID(k.c.Seed)) // format keeps a log
 	}
 	n.Held, n.Voter = false, !k.brokers[n]
 	c.Await(n)
-	k.checkUnmixed(n, otherHost, otherClusterID)
+	k.checkUnmixed(n, otherHost, otherClusterID(k.c.Seed))
 	return true
 }
 
