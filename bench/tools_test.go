@@ -27,6 +27,7 @@ func BenchmarkFind(b *testing.B) {
 		{"replicas", `count(replicas, .role == "Leader") > 3`},
 		{"messages", `any(messages, .epoch > 9)`},
 		{"both", `count(replicas, .role == "Leader") > 3 || any(messages, .epoch > 9)`},
+		{"nested", `any(messages, let m = #; any(replicas, .id == m.to && .epoch > m.epoch + 9))`},
 	} {
 		b.Run(c.name, func(b *testing.B) {
 			var states int64

@@ -2,14 +2,11 @@ package ask
 
 import (
 	"fmt"
-	"sync"
 
 	"github.com/expr-lang/expr/types"
-	"github.com/expr-lang/expr/vm"
 
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/explore"
-	"github.com/quorate/quorate/checker/internal/formula"
 	"github.com/quorate/quorate/checker/internal/store"
 	"github.com/quorate/quorate/checker/report"
 )
@@ -50,24 +47,11 @@ func find(spec *explore.Erased, text string, opt explore.Options) (_ *report.Res
 	if only == nil {
 		return q.find(opt)
 	}
-	machines := sync.Pool{New: func() any { return new(vm.VM) }}
-	matches := func(s explore.State) contract.Props {
-		machine := machines.Get().(*vm.VM)
-		defer machines.Put(machine)
-		out, err := machine.Run(only.program, spec.Env(s))
-		if err != nil {
-			panic(&formula.PredicateError{Cause: err})
-		}
-		if out.(bool) {
-			return 1
-		}
-		return 0
-	}
-	r, err := explore.Search(spec, opt, explore.Remembered(spec, only.names, matches))
+	r, err := explore.Search(spec, opt, goalOf(q.conditionOf(only)))
 	if err != nil {
 		return nil, err
 	}
-	if n := len(r.Witness); n > 0 && matches(spec.Type.Unbox(r.Witness[n-1].State)) == 0 {
+	if n := len(r.Witness); n > 0 && !only.holds(spec.Env(spec.Type.Unbox(r.Witness[n-1].State))) {
 		return nil, explore.ModelErrorf("%s: Env returned different values for the same state: it must depend only on the state", r.Spec)
 	}
 	r.Question = text

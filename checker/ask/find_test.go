@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/explore"
 	"github.com/quorate/quorate/checker/internal/sample"
 	"github.com/quorate/quorate/checker/report"
@@ -115,4 +116,47 @@ func TestFindListsFields(t *testing.T) {
 	assert.EqualError(t, got, "predicate: an element of parts has no field term (1:12)\nThere are: epoch, role")
 	other := errors.New("type x.y has no field z")
 	assert.Equal(t, other, addKnownNames(other, env))
+}
+
+// sourced is a relay that says what its names are computed from, and counts the calls of Env.
+type sourced struct {
+	*sample.Relay
+	calls int
+}
+
+func (s *sourced) Info() *contract.Info {
+	info := *s.Relay.Info()
+	info.Sources = map[string]contract.Source{"A": contract.FromProcesses, "inFlight": contract.FromNetwork, "answers": contract.FromGhost}
+	return &info
+}
+
+func (s *sourced) Env(processes []*sample.RelayR, network []*sample.RelayM, g *sample.RelayG) map[string]any {
+	s.calls++
+	return s.Relay.Env(processes, network, g)
+}
+
+func TestFindReusesThePartsOfAPredicate(t *testing.T) {
+	relay := func() *sample.Relay {
+		return &sample.Relay{Processes: 3, InFlight: 3, MaxSeq: 2, Budgets: [4]uint8{0, 1, 1, 1}}
+	}
+	for query, isAbsent := range map[string]bool{
+		"A.seq == 2 && inFlight == 2":                       false,
+		"not (A.seq < 2 or answers == 0) and inFlight > 1":  false,
+		"inFlight > 0 && 1 % inFlight == 1 && A.seq == 1":   false,
+		"A.seq > 9 || inFlight > 9":                         true,
+		"let n = inFlight; A.seq + n == 4":                  false,
+		"let n = inFlight; A.seq + n > 99":                  true,
+		"A.seq == 1 && inFlight == 0 then answers > A.seq ": false,
+	} {
+		opt, system := explore.Options{Workers: 1, MaxDistinct: 100_000}, &sourced{Relay: relay()}
+		want, err := Find(explore.Interned(relay()), query, opt)
+		require.NoError(t, err, query)
+		got, err := Find(explore.Interned(system), query, opt)
+		require.NoError(t, err, query)
+		require.Equal(t, isAbsent, want.Witness == nil, query)
+		assert.Equal(t, []any{want.Status, want.Distinct, len(want.Witness)}, []any{got.Status, got.Distinct, len(got.Witness)}, query)
+		if isAbsent {
+			assert.Less(t, system.calls, int(got.Distinct)/2, query)
+		}
+	}
 }

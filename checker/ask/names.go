@@ -53,6 +53,9 @@ func fieldNames(t reflect.Type) (parts []string) {
 
 // variableNames lists the [contract.Variables] of t that no field hides.
 func variableNames(t reflect.Type) []string {
+	if t != nil && t.Kind() == reflect.Pointer {
+		t = t.Elem()
+	}
 	if t == nil || t.Kind() != reflect.Struct || !t.Implements(reflect.TypeFor[contract.Variables]()) {
 		return nil
 	}
@@ -76,7 +79,7 @@ func (variableCalls) Visit(node *ast.Node) {
 }
 
 // noField matches the predicate language's error for an unknown field.
-var noField = regexp.MustCompile(`type (\S+) has no field (\w+)`)
+var noField = regexp.MustCompile(`type \*?(\S+) has no field (\w+)`)
 
 // addKnownNames appends the list of valid names to a query's unknown-name error.
 func addKnownNames(err error, env map[string]any) error {
@@ -92,7 +95,7 @@ func addKnownNames(err error, env map[string]any) error {
 		if t := elementOf(env[name]); t == nil || t.String() != found[1] {
 			continue
 		}
-		text = strings.Replace(text, "type "+found[1]+" has", "an element of "+name+" has", 1)
+		text = strings.Replace(text, found[0], "an element of "+name+" has no field "+found[2], 1)
 		return fmt.Errorf("%s\nThere are: %s", text, strings.Join(partsOf(env[name]), ", "))
 	}
 	return err

@@ -50,8 +50,10 @@ type predicate struct {
 	program *vm.Program
 	// These report which of the step's names the predicate uses.
 	step, before, changed bool
-	// names are its identifiers.
+	// names are its identifiers, without those that it declares.
 	names []string
+	// inState evaluates it, if it is a part of a temporal query that uses no name of the step.
+	inState condition
 }
 
 // compileQuery parses a query and compiles its predicates. If the query has no temporal operator, it also returns
@@ -128,6 +130,9 @@ func (q *query) build(p *formula.Phrase) (err error) {
 		a, err := q.compile(p)
 		if err != nil {
 			panic(q.positionError(p, err))
+		}
+		if !a.step {
+			a.inState = q.conditionOf(a)
 		}
 		q.atoms = append(q.atoms, a)
 		return len(q.atoms) - 1
@@ -224,6 +229,8 @@ func (u *stepNames) Visit(node *ast.Node) {
 		case nameChanged:
 			u.step, u.changed = true, true
 		}
+	case *ast.VariableDeclaratorNode: // It is visited after the uses of its name.
+		u.names = slices.DeleteFunc(u.names, func(name string) bool { return name == n.Name })
 	case *ast.BinaryNode:
 		switch n.Operator {
 		case "==", "!=":
@@ -297,12 +304,11 @@ func (a *querySpec) Narrate(before, after explore.State, step *report.TraceStep,
 // queryWorker is one worker's copy of a querySpec.
 type queryWorker struct {
 	*querySpec
-	spec    *explore.Erased
-	valid   *explore.Validator
-	sink    *explore.RawSink
-	out     *explore.Sink[queryState]
-	from    *queryState // nil while initial states are generated
-	machine vm.VM
+	spec  *explore.Erased
+	valid *explore.Validator
+	sink  *explore.RawSink
+	out   *explore.Sink[queryState]
+	from  *queryState // nil while initial states are generated
 	// recent caches the predicate values of recently visited states.
 	recent [1 << 12]cachedState
 	// the environment of from, computed on demand
@@ -358,19 +364,13 @@ func (w *queryWorker) evalPredicates(c *explore.Successor) uint64 {
 		if env == nil {
 			env = w.query.spec.Env(c.State)
 		}
-		if a.step {
-			w.addStep(env, c, a)
-		}
-		out, err := w.machine.Run(a.program, env)
-		if err != nil {
-			panic(&formula.PredicateError{Cause: err})
-		}
-		return out.(bool)
+		w.addStep(env, c, a)
+		return a.holds(env)
 	}
 	if known.fp != fp || fp == 0 {
 		*known = cachedState{fp: fp}
 		for i, a := range w.atoms {
-			if !a.step && eval(a) {
+			if !a.step && a.inState(c.State) {
 				known.atoms |= 1 << i
 			}
 		}

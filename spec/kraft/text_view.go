@@ -72,9 +72,9 @@ func (v MessageView) Variable(name string) any { return messageVariables.value(n
 //	any(messages, .kind == "Fetch" && .diverging)
 //	any(replicas, .hasFetched && .stored.epoch > 1)
 func (s *System) Env(replicas []*Replica, network []*Msg, g *Ghost) map[string]any {
-	rs := make([]ReplicaView, 0, len(replicas))
+	rs := make([]*ReplicaView, 0, len(replicas)) // A predicate would copy a value at each use.
 	for _, r := range replicas {
-		rs = append(rs, ReplicaView{
+		rs = append(rs, &ReplicaView{
 			ID: r.ID.String(), Role: r.Role.String(), Epoch: int(r.Election.Epoch),
 			Leader: name(r.Election.Leader), Voted: name(r.Election.Voted),
 			HW: int(r.HighWatermark), End: int(r.Log.End()), LastEpoch: int(r.Log.LastEpoch()),
@@ -84,9 +84,9 @@ func (s *System) Env(replicas []*Replica, network []*Msg, g *Ghost) map[string]a
 			LogStart: int(r.LogStart), Snapshot: int(r.Snapshots.Latest().End), Fetching: int(r.Fetching.Snapshot.End),
 		})
 	}
-	ms := make([]MessageView, 0, len(network))
+	ms := make([]*MessageView, 0, len(network))
 	for _, m := range network {
-		ms = append(ms, MessageView{
+		ms = append(ms, &MessageView{
 			Kind: m.Kind.String(), Response: m.Response, From: m.Src.String(), To: m.Dst.String(), Epoch: int(m.Epoch),
 			Error: m.Error.String(), PreVote: m.PreVote, Granted: m.Granted, Offset: int(m.Offset),
 			Diverging: m.Diverging, Records: int(m.Records.End()), Late: m.Late,
