@@ -148,6 +148,9 @@ func (l *Log) add(seg *segment, b Batch) {
 	}
 	seg.add(b, l.digest, l.cfg.IndexIntervalBytes)
 	l.end = b.End
+	if b.End == l.start.offset {
+		l.beforeStart = batchID{b.End, b.Epoch, seg.checksums[len(seg.checksums)-1]}
+	}
 }
 
 // roll starts a new segment if the active one has no room for n more bytes, or is too old. It flushes the old

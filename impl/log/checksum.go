@@ -40,6 +40,9 @@ type batchID struct {
 
 // batchBefore returns the batch that holds the record before an offset.
 func (l *Log) batchBefore(offset int64) (b batchID, found bool) {
+	if offset > 0 && offset == l.start.offset && offset == l.beforeStart.end {
+		return l.beforeStart, true
+	}
 	if offset <= l.start.offset || offset > l.end {
 		return b, false
 	}

@@ -53,3 +53,30 @@ func TestChecksumBefore(t *testing.T) {
 	require.Zero(t, l.ChecksumBefore(10, 2), "a snapshot has replaced the batch")
 	require.False(t, l.Contradicts(10, 2, first))
 }
+
+func TestBatchBeforeTheLogStartIsCompared(t *testing.T) {
+	for _, segmentBytes := range []int64{1, 1 << 20} {
+		disk, l := open(t, Config{SegmentBytes: segmentBytes})
+		for _, value := range []string{"a", "b"} {
+			_, err := l.AppendData(1, [][]byte{[]byte(value)}, 1)
+			require.NoError(t, err)
+		}
+		first := l.ChecksumBefore(1, 1)
+		compares := func() {
+			require.Equal(t, first, l.ChecksumBefore(1, 1))
+			require.False(t, l.Contradicts(1, 1, first))
+			require.True(t, l.Contradicts(1, 1, first+1))
+		}
+		require.NoError(t, l.AdvanceStart(1, 1))
+		deleted, _, err := l.DeleteOld()
+		require.NoError(t, err)
+		require.Equal(t, segmentBytes == 1, deleted == 1)
+		compares()
+		if deleted == 0 {
+			require.NoError(t, l.Close())
+			l, _, err = Open(disk, l.dir, Config{})
+			require.NoError(t, err)
+			compares()
+		}
+	}
+}

@@ -140,11 +140,13 @@ type Log struct {
 	old      []*segment // closed segments that lie entirely below start
 	start    logStart
 	pending  pendingStart
-	end      int64
-	digest   uint64 // at end
-	epochs   []EpochStart
-	tail     tail
-	err      error // once set, every call returns it
+	// beforeStart is the batch that ends at the log start, if this process has trimmed it, or the first segment has it.
+	beforeStart batchID
+	end         int64
+	digest      uint64 // at end
+	epochs      []EpochStart
+	tail        tail
+	err         error // once set, every call returns it
 
 	flushed   int64
 	written   int64 // bytes appended since Open

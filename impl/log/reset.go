@@ -49,7 +49,7 @@ func (l *Log) resumeReset(names []string) error {
 
 // emptyAt sets the in-memory state to an empty log with the given start.
 func (l *Log) emptyAt(start logStart) {
-	l.start, l.pending = start, pendingStart{}
+	l.start, l.pending, l.beforeStart = start, pendingStart{}, batchID{}
 	l.end, l.flushed = start.offset, start.offset
 	l.digest = start.digest
 	l.segments = nil

@@ -188,6 +188,7 @@ func (l *Log) UseSavedStart(offset int64) bool {
 	if !l.pending.durable || l.pending.offset < offset {
 		return false
 	}
+	l.beforeStart, _ = l.batchBefore(l.pending.offset)
 	l.start = l.pending.logStart
 	l.epochs = l.collapse(l.epochs)
 	return true
