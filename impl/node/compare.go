@@ -1,6 +1,7 @@
 package node
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -14,7 +15,8 @@ import (
 
 // Running replicas compare the digests of their machines. Each keeps its latest ones, which are taken at offsets that the
 // replicas share (statedigest.go). A follower regularly exchanges them with its leader, and both report a difference. Neither can
-// tell which one is wrong.
+// tell which one is wrong. But a leader from which a majority of equal voters differs hands over to one of them, since its
+// decisions and its snapshots would spread its state.
 
 const (
 	compareEvery = 5 * time.Second
@@ -39,6 +41,7 @@ type comparer struct {
 type verdict struct {
 	offset int64
 	at     time.Time
+	theirs []copies.Digest
 }
 
 func (n *Node) comparesStates() bool { return n.cfg.CheckEvery > 0 }
@@ -60,21 +63,46 @@ func (c *comparer) own() []copies.Digest {
 func (c *comparer) compare(peer core.ReplicaID, theirs []copies.Digest) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for _, own := range slices.Backward(c.digests) {
-		i := slices.IndexFunc(theirs, func(d copies.Digest) bool { return d.Offset == own.Offset })
-		if i < 0 {
-			continue
-		}
-		c.compared.Add(1)
-		if c.differs == nil {
-			c.differs = map[core.ReplicaID]verdict{}
-		}
-		delete(c.differs, peer)
-		if theirs[i] != own && len(c.differs) < keptDigests {
-			c.differs[peer] = verdict{own.Offset & (1<<versionShift - 1), time.Now()}
-		}
+	own, other, found := latestShared(c.digests, theirs)
+	if !found {
 		return
 	}
+	c.compared.Add(1)
+	if c.differs == nil {
+		c.differs = map[core.ReplicaID]verdict{}
+	}
+	delete(c.differs, peer)
+	if other != own && len(c.differs) < keptDigests {
+		c.differs[peer] = verdict{own.Offset & (1<<versionShift - 1), time.Now(), slices.Clone(theirs)}
+	}
+}
+
+// latestShared returns the digests of two nodes at the latest offset that both have.
+func latestShared(a, b []copies.Digest) (ofA, ofB copies.Digest, found bool) {
+	for _, ofA := range slices.Backward(a) {
+		if i := slices.IndexFunc(b, func(d copies.Digest) bool { return d.Offset == ofA.Offset }); i >= 0 {
+			return ofA, b[i], true
+		}
+	}
+	return ofA, ofB, false
+}
+
+// outvoting returns a majority of all voters that differ from this node and equal each other, or nil. If all states differ, as
+// with a machine that is not deterministic, no other leader would be better.
+func (c *comparer) outvoting(followers []core.Progress, voters int) []core.Progress {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, first := range followers {
+		equal := slices.DeleteFunc(slices.Clone(followers), func(f core.Progress) bool {
+			a, b, found := latestShared(c.differs[first.Key.ID].theirs, c.differs[f.Key.ID].theirs)
+			isAfterDifference := a.Offset&(1<<versionShift-1) >= max(c.differs[first.Key.ID].offset, c.differs[f.Key.ID].offset)
+			return !found || a != b || !isAfterDifference
+		})
+		if len(equal) > voters/2 {
+			return equal
+		}
+	}
+	return nil
 }
 
 // trouble describes the differences, or is empty. It forgets the peers that have stopped comparing with this node.
@@ -110,12 +138,24 @@ func (n *Node) compareStates() {
 				unable = s.Epoch
 			}
 		}
-		n.impair(CauseStatesDiffer, n.comparer.trouble(memory))
+		trouble := n.comparer.trouble(memory)
+		n.impair(CauseStatesDiffer, trouble)
+		if trouble != "" && s.Role == core.Leader {
+			n.handOverIfOutvoted()
+		}
 		if s.Applied == applied {
 			n.comparer.idle.Store(true)
 			n.applier.awake()
 		}
 		applied = s.Applied
+	}
+}
+
+func (n *Node) handOverIfOutvoted() {
+	ctx, cancel := context.WithTimeout(n.group.Ctx, compareEvery)
+	defer cancel()
+	if majority := n.comparer.outvoting(n.activeFollowers(ctx)); majority != nil {
+		n.transferToBest(ctx, majority, "a majority of the voters has another state")
 	}
 }
 

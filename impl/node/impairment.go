@@ -203,7 +203,7 @@ func (n *Node) handOver(limit time.Duration) {
 	ctx, cancel := context.WithTimeout(n.group.Ctx, 2*limit)
 	defer cancel()
 	if followers, _ := n.activeFollowers(ctx); len(followers) > 0 {
-		n.transferToBest(ctx, followers)
+		n.transferToBest(ctx, followers, "of the disk")
 	}
 }
 
@@ -218,7 +218,7 @@ func (n *Node) leaveWithoutDescriptors(limit time.Duration) {
 	if others := voters - 1; len(followers) == 0 || others <= voters/2 {
 		return
 	}
-	n.transferToBest(ctx, followers)
+	n.transferToBest(ctx, followers, "of the disk")
 	if s := n.loop.State(); s.Role == core.Leader && s.Epoch == epoch && !n.group.Stopped() {
 		n.group.Log().Info("stepping down without a successor", "node", int(n.cfg.ID))
 		n.loop.StepDown()
@@ -240,9 +240,9 @@ func (n *Node) activeFollowers(ctx context.Context) (followers []core.Progress, 
 	return followers, len(voters)
 }
 
-func (n *Node) transferToBest(ctx context.Context, followers []core.Progress) {
+func (n *Node) transferToBest(ctx context.Context, followers []core.Progress, because string) {
 	best := slices.MaxFunc(followers, func(a, b core.Progress) int { return cmp.Compare(a.End, b.End) })
-	n.group.Log().Info("handing over the leadership, because of the disk", "node", int(n.cfg.ID), "to", int(best.Key.ID))
+	n.group.Log().Info("handing over the leadership, because "+because, "node", int(n.cfg.ID), "to", int(best.Key.ID))
 	if err := n.TransferLeadership(ctx, best.Key.ID); err != nil && !n.group.Stopped() {
 		n.group.Log().Info("the hand-over is not confirmed", "node", int(n.cfg.ID), "reason", err)
 	}

@@ -416,3 +416,30 @@ func TestRunningNodesCompareTheirStates(t *testing.T) {
 		})
 	}
 }
+
+func TestLeaderWhoseStateDiffersHandsOver(t *testing.T) {
+	for name, c := range map[string]struct {
+		skews     []uint64
+		handsOver bool
+	}{"the followers agree": {[]uint64{1, 0, 0}, true}, "all differ": {[]uint64{1, 2, 3}, false}} {
+		var skews [4]atomic.Uint64
+		machines := func(cluster *damageable) {
+			cluster.tune = func(cfg *replicated.Config) { cfg.Machine = &skewed{skew: &skews[cfg.ID]} }
+		}
+		onDamageable(t, 3, machines, func(cluster *damageable) {
+			cluster.add(1, 1)
+			before := cluster.nodes[2].Status()
+			require.EqualValues(cluster.t, 1, before.Leader)
+			for i, skew := range c.skews {
+				skews[i+1].Store(skew)
+			}
+			for range 40 {
+				time.Sleep(time.Second)
+				cluster.add(2, 1)
+			}
+			after := cluster.nodes[2].Status()
+			require.Equal(cluster.t, c.handsOver, after.Leader != 1, name)
+			require.LessOrEqual(cluster.t, after.Epoch, before.Epoch+1, name)
+		})
+	}
+}
