@@ -143,7 +143,7 @@ func (m *membership) askLeader(ctx context.Context) (committed core.Offset, reas
 // checkVoter is the part of a probe that needs a leader.
 func (m *membership) checkVoter(ctx context.Context, committed core.Offset) string {
 	s := m.node.State()
-	for ; s.HighWatermark < committed; s = m.node.State() {
+	for ; s.HighWatermark < committed || s.Floor != (core.Position{}); s = m.node.State() {
 		select {
 		case <-ctx.Done():
 			return fmt.Sprintf("has not caught up: it has committed %d of %d records", s.HighWatermark, committed)

@@ -98,7 +98,7 @@ func (n *Node) warnAboutLog() {
 		return
 	}
 	n.group.Log().Warn("this voter starts with an empty log, which is normal in a new quorum: "+
-		"if another voter has records, stop this node unless a majority has them, because empty voters can elect a leader that lacks them",
+		"if the quorum has records, keep a voter with them running, because a majority of empty voters that hears of none elects a leader without them",
 		"node", own, "dir", n.logDir(), "voters", len(set.Voters))
 }
 

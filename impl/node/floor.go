@@ -3,6 +3,7 @@ package node
 import (
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 	"time"
 
@@ -20,6 +21,17 @@ const floorCheck = 20 * time.Millisecond
 func (n *Node) InitialFloor() core.Position { return n.initialFloor }
 
 func (n *Node) hasFloor() bool { return n.loop.State().Floor != core.Position{} }
+
+// hasFloorOfRepair reports whether the directory has a floor that a repair has stored. A new voter stores the same kind of floor,
+// but leaves no trace of a repair. An embedded cluster begins with one voter, so its nodes are never new voters.
+func (n *Node) hasFloorOfRepair(justRepaired bool) (bool, error) {
+	if n.storage.Disk().Floor == (core.Position{}) {
+		return false, nil
+	}
+	names, err := n.fsys.List(n.logDir())
+	isAside := func(name string) bool { return strings.HasSuffix(name, lastrun.AsideSuffix) }
+	return justRepaired || n.cfg.Embedded || slices.ContainsFunc(names, isAside), err
+}
 
 // isRefilled reports whether the node can do without what a repair has cut off. One that has taken a new directory id has no
 // floor, and waits until a leader has removed the former id from the voters.

@@ -47,6 +47,7 @@ type Node struct {
 	twin twinState
 
 	initialFloor core.Position // constant once the node has started
+	lostRecords  bool          // a floor is that of a repair, and not that of a new voter; constant too
 
 	started  atomic.Bool           // Start is about to return. Nothing could interrupt its wait for a shortage to end
 	closing  atomic.Bool           // Close or Kill was called

@@ -62,7 +62,7 @@ func (n *Node) probeLoop() {
 			n.loop.RecordContact()
 		}
 		last := n.loop.LastContact()
-		stalled := !leads && n.loop.LosesResponses(probeDelay+n.requestTimeout())
+		stalled := !leads && n.loop.LosesResponses(probeDelay+n.requestTimeout()) && n.runsReplica(s.Leader)
 		if leads != led || !leads && last != lastContact || stalled { // the old cause no longer applies
 			n.cause.Store(nil)
 			due, every, logged = time.Time{}, probeDelay/4, ""
@@ -96,6 +96,13 @@ func (n *Node) probeLoop() {
 	}
 }
 
+// runsReplica reports whether a peer answers a probe as a working replica. A node that waits for a repair, or a proxy in front of a
+// stopped one, accepts connections too.
+func (n *Node) runsReplica(id core.ReplicaID) bool {
+	p := leaderless.Peer{Voter: leaderless.Voter{Key: core.ReplicaKey{ID: id}, Addr: n.addresses.Likeliest(id)}}
+	return n.probePeer(n.group.Ctx, &p) == nil && p.Trouble == leaderless.Fine
+}
+
 // uptime measures how long the process has run without a pause. A pause is not time in which elections have failed.
 type uptime struct{ since, seen time.Time }
 
@@ -116,7 +123,7 @@ func (n *Node) view(s State, silence time.Duration) *leaderless.View {
 			Epoch: s.Epoch, Leader: s.Leader, LogEnd: s.LogEnd,
 		},
 		File: n.cfg.Properties, Dynamic: s.VoterSet.Dynamic(), Embedded: n.cfg.Embedded,
-		Election: n.electionTimeout(), Without: silence,
+		IsNew: s.Floor != core.Position{} && !n.lostRecords, Election: n.electionTimeout(), Without: silence,
 	}
 	if own, err := n.ownVoter(); err == nil {
 		v.Addr = peers.HostPort(own.Endpoints[0].Host, own.Endpoints[0].Port)
@@ -200,8 +207,12 @@ func (n *Node) probePeer(ctx context.Context, p *leaderless.Peer) error {
 	}
 	t := &q.Topics[0].Partitions[0]
 	t.UnknownTags.Each(func(tag uint32, cause []byte) {
-		if tag == wire.CauseTag && string(cause) == CauseDamage && (t.LeaderEpoch <= 0 || t.LeaderID < 0) { // it stands by, or has a floor
+		switch {
+		case tag != wire.CauseTag:
+		case string(cause) == CauseDamage && (t.LeaderEpoch <= 0 || t.LeaderID < 0): // it stands by, or has a floor
 			p.Trouble = leaderless.Damaged
+		case string(cause) == leaderless.NewVoter:
+			p.Trouble = leaderless.New
 		}
 	})
 	ofKraftd, describesNoReplica := s.Key.ID != core.NoReplica, len(t.CurrentVoters)+len(t.Observers) == 0

@@ -59,7 +59,7 @@ func Start(cfg Config) (*Node, error) {
 	formerAddr := n.formerAddr() // before an only voter logs its new one
 	n.loop.Init()
 	n.initialFloor = n.loop.State().Floor
-	if n.hasFloor() {
+	if n.lostRecords && n.hasFloor() {
 		n.reportFloor()
 	}
 	set := n.loop.State().VoterSet
@@ -153,6 +153,9 @@ func (n *Node) open() (err error) {
 		CheckEnd: func(tail log.Recovered) error { return n.beginIncarnation(last, tail) },
 	})
 	if err != nil {
+		return err
+	}
+	if n.lostRecords, err = n.hasFloorOfRepair(last.Repaired); err != nil {
 		return err
 	}
 	if n.cfg.Repair {

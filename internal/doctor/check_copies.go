@@ -55,7 +55,9 @@ func (c *checker) copiesAgree() {
 		}
 	}
 	for _, n := range c.members() {
-		if n.floor.File != "" {
+		if n.floor.File != "" && n.mayBeNew {
+			c.failsBecause(diagnosis.NewVoter, one(n.id), fmt.Sprintf("node %d %s", n.id, diagnosis.NewVoter.Problem()), n.floor)
+		} else if n.floor.File != "" {
 			c.failsBecause(diagnosis.DamagedFile, one(n.id), fmt.Sprintf("node %d has cut its log at a damaged file, and has yet to fetch the lost records", n.id), n.floor)
 		}
 	}

@@ -86,7 +86,7 @@ func (c *checker) overtaken(f diagnosis.Finding, symptoms []*timeline.Symptom) b
 	switch f.Cause {
 	case diagnosis.Certificate: // only its handshake shows which certificate a node has now
 		return !slices.ContainsFunc(f.Nodes, func(id int32) bool { return !c.presentsValidCertificate(id) })
-	case diagnosis.LostMajority, diagnosis.NoVoters, diagnosis.DirectoryID, diagnosis.Unreachable, diagnosis.AddressMoved, diagnosis.UnknownHost:
+	case diagnosis.NewVoter, diagnosis.LostMajority, diagnosis.NoVoters, diagnosis.DirectoryID, diagnosis.Unreachable, diagnosis.AddressMoved, diagnosis.UnknownHost:
 		return c.asked && !slices.ContainsFunc(slices.Concat(c.voters, f.Nodes), func(id int32) bool { return !live(id) })
 	case diagnosis.DuplicateBroker: // a refused broker keeps trying, but an idle log does not show how long ago it has stopped
 		return c.asked && len(symptoms) > 0 && !slices.ContainsFunc(symptoms, c.mayBeRecent)

@@ -88,6 +88,8 @@ type node struct {
 	unidentified, unlabelled []located
 	// floor shows that kraftd has lost records of the metadata log, and has not yet fetched them again.
 	floor evidence
+	// mayBeNew is set if that floor comes with an empty log, and with no trace of a repair.
+	mayBeNew bool
 	// damaged are the invalid segments of partitions that it leads or that have no leader, and damagedFollowers the others.
 	damaged, damagedFollowers []located
 

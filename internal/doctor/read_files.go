@@ -82,7 +82,11 @@ func (c *cluster) readFloors(files []bundle.File) {
 		state, _, err := quorumstate.Decode(text)
 		i := slices.IndexFunc(c.copies.Copies, func(own metadatalog.Copy) bool { return own.Name == filepath.Dir(f.Name) })
 		if err == nil && i >= 0 && state.Floor != (quorumstate.Floor{}) {
-			c.node(c.copies.Copies[i].Node).floor = evidence{File: f.Name, Text: fmt.Sprintf("the file has a floor in epoch %d", state.Floor.Epoch)}
+			n := c.node(c.copies.Copies[i].Node)
+			n.mayBeNew = c.copies.Copies[i].End == 0 && !slices.ContainsFunc(files, func(other bundle.File) bool {
+				return filepath.Dir(other.Name) == filepath.Dir(f.Name) && strings.HasSuffix(other.Name, ".damaged")
+			})
+			n.floor = evidence{File: f.Name, Text: fmt.Sprintf("the file has a floor in epoch %d", state.Floor.Epoch)}
 		}
 	}
 }

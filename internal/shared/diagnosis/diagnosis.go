@@ -45,6 +45,7 @@ const (
 	DuplicateBroker Cause = "duplicate-broker-id"
 	UnknownHost     Cause = "unknown-host"
 	FatalFault      Cause = "fatal-fault"
+	NewVoter        Cause = "new-voter"
 	LostMajority    Cause = "lost-majority"
 	ElectionStorm   Cause = "election-storm"
 	Unreachable     Cause = "unreachable"
@@ -185,6 +186,9 @@ var clusterCauses = []entry{
 	{UnknownHost, "cannot resolve a host name", "Start that node, or correct the name or the name service. A Kubernetes headless service needs publishNotReadyAddresses: true.",
 		"getent hosts HOST", []string{"UnknownHostException", "no such host"}},
 	{FatalFault, "exited with a fault", "No rule knows this fault: act on the quoted message, and read the lines before it. Delete no metadata to get past it.", timeline, nil},
+	{NewVoter, "has a new disk, and does not vote before a leader has filled its log",
+		"Start the voters that have their disks, and keep this one running. If they are no majority, format nothing more: `kraftd recover` prints a plan.",
+		describe, []string{"this voter's disk is new, but the quorum is not"}},
 	{LostMajority, "cannot reach a majority of the voters",
 		"Start the missing voters. If they are running, check their addresses and the firewall. If their disks are lost, format nothing: `kraftd recover` prints a plan.",
 		describe, []string{"must take part in an election"}},

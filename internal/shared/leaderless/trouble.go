@@ -28,6 +28,8 @@ const (
 	Unauthenticated
 	// Damaged means that the peer does not vote, because it waits for the repair of a file.
 	Damaged
+	// New means that the peer does not vote, because its disk is new and the quorum is not.
+	New
 
 	otherCluster
 	otherNode
@@ -75,6 +77,8 @@ func (v *View) check(p *Peer) finding {
 		return found(Unauthenticated, "SASL authentication failed%s", reason)
 	case Damaged:
 		return found(Damaged, "a file is damaged, so it does not vote before it is repaired")
+	case New:
+		return found(New, "its disk is new, so it does not vote before a leader has filled its log")
 	case Foreign:
 		return found(Foreign, "no controller answers%s", reason)
 	default:
@@ -125,6 +129,8 @@ func (v *View) advice(kind Trouble) string {
 		return "Start the stopped nodes, or correct their addresses in controller.quorum.voters on all nodes"
 	case Damaged:
 		return "The log of the damaged node says which peers it waits for (docs/repair.md)"
+	case New:
+		return `If no majority of the voters has its disks, stop all nodes and recover (docs/recovery.md, "Most disks are lost")`
 	case Nameless:
 		return "Correct the host name or the DNS setup. In Kubernetes the headless service needs publishNotReadyAddresses, since nodes must find each other before they are ready"
 	case Insecure:

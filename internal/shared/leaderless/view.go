@@ -15,6 +15,8 @@ type View struct {
 	Self Replica
 	// File is the file with the cluster id of Self, or empty.
 	File string
+	// IsNew is set if Self has the floor of a new voter, and so waits for a leader to fill its log.
+	IsNew bool
 	// Addr is the address that Self advertises.
 	Addr string
 	// Dynamic is set if the voters come from the log, not from the configuration.
@@ -65,6 +67,9 @@ type Cause struct {
 	Peer core.ReplicaID
 }
 
+// NewVoter is the [Cause].Name at a voter that must not take part in elections, because its disk is new and the quorum is not.
+const NewVoter = "new-voter"
+
 func newCause(name, key, text string) Cause {
 	return Cause{Key: key, Text: text, Name: name, Peer: core.NoReplica}
 }
@@ -110,6 +115,8 @@ func (v *View) Cause() Cause {
 		return v.noVoters(found)
 	case !v.votes():
 		return v.observerCause(found)
+	case v.IsNew || v.missedElection():
+		return v.newVoterCause(found)
 	case part >= Needed(voters):
 		return v.undecidedCause(found)
 	}
@@ -123,6 +130,24 @@ func (v *View) Cause() Cause {
 		name = "address-moved"
 	}
 	return v.cause(name, "few", head, found)
+}
+
+// missedElection reports whether a peer has an epoch that this voter, which has none, does not adopt without a leader.
+func (v *View) missedElection() bool {
+	isAhead := func(p Peer) bool { return p.Says.Epoch > 0 && (p.Trouble == Damaged || p.Trouble == New) }
+	return v.Self.Epoch == 0 && len(v.Self.Voters) > 2 && slices.ContainsFunc(v.Peers, isAhead)
+}
+
+// newVoterCause returns the cause for a voter that waits for a leader to fill its log. The name stays, since the peers rely on it.
+func (v *View) newVoterCause(found []finding) Cause {
+	const head = "this voter's disk is new, but the quorum is not, so it does not vote before a leader has filled its log. " +
+		"It waits for a majority of voters that have their records"
+	c := v.cause(NewVoter, "new voter", head, found)
+	if !slices.ContainsFunc(found, func(f finding) bool { return f.kind == New }) {
+		c.Text += ". " + v.advice(New)
+	}
+	c.Name, c.Peer = NewVoter, core.NoReplica
+	return c
 }
 
 func only(part int) string {

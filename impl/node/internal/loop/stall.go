@@ -1,9 +1,12 @@
 package loop
 
 import (
+	"errors"
 	"fmt"
+	"io"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/quorate/quorate/impl/core"
@@ -165,9 +168,13 @@ func (st *stepper) Lost(c *peers.Conn, cause error) {
 		return
 	}
 	st.stalls.lost++
-	if st.stalls.lost >= lostResponses {
-		st.stall(StallResponseLost, "leader %d at %s accepts connections, but the last %d fetches failed (%v): "+
-			"check the leader's log, and the network for packet loss and MTU problems",
-			c.Peer, c.Addr, st.stalls.lost, cause)
+	if st.stalls.lost < lostResponses {
+		return
 	}
+	advice := "check the leader's log, and the network for packet loss and MTU problems"
+	if errors.Is(cause, io.EOF) || errors.Is(cause, syscall.ECONNRESET) || errors.Is(cause, syscall.EPIPE) { // a lost packet closes nothing
+		advice = "it closes them, as a node does while it waits for a repair, so check its log"
+	}
+	st.stall(StallResponseLost, "leader %d at %s accepts connections, but the last %d fetches failed (%v): %s",
+		c.Peer, c.Addr, st.stalls.lost, cause, advice)
 }
