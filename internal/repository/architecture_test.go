@@ -107,7 +107,7 @@ var table = []row{
 	{"internal/simulation/virtual", []string{"internal/simulation/simhost", "internal/shared/host"}, "it gives tests a clock and a network, and knows no program"},
 	{"internal/simulation/interrupt", []string{"impl/fs", "internal/shared/testlevel"}, "it fails the file operations of a step, and knows no program"},
 	{"internal/simulation/simcluster", []string{"impl/...", "kafka/...", "internal/shared/...", "internal/simulation/simhost", "internal/simulation/simcluster", "internal/simulation/exchange", "checker/linear", "traces/history"}, "it runs the shipped programs, and leaves the specification's checks to its caller"},
-	{"internal/simulation/simcluster/volumes", []string{"impl/...", "internal/simulation/simhost", "internal/simulation/simcluster/..."}, "a schedule for the drivers of both programs"},
+	{"internal/simulation/simcluster/volumes", []string{"impl/...", "internal/shared/leaderless", "internal/simulation/simhost", "internal/simulation/simcluster/..."}, "a schedule for the drivers of both programs"},
 	{"internal/simulation/starts", []string{"impl/...", "internal/shared/...", "internal/simulation/simhost", "internal/simulation/simcluster/...", "checker", "spec/bootstrap", "spec/clusterid"}, "it leads kraftd into the models' states, and leaves its recordings to the caller"},
 	{"internal/simulation/outages", []string{"impl/...", "internal/shared/...", "internal/simulation/simhost", "internal/simulation/simcluster/..."}, "it measures the shipped programs as their clients do, and needs no specification"},
 	{"internal/simulation/exchange", nil, "data that the simulation collects and its judge reads"},

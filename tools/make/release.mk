@@ -65,6 +65,7 @@ deep-simulation:: ; $(MAKE) $(DRY) defects
 deep-simulation:: ; $(MAKE) $(DRY) simulate EXACT=1 SIMFLAGS='-for $(SIMTIME)'
 deep-simulation:: build; bin/tracegen sim -programs all -check $(call size,-exact) $(call deep_seeds,4000) -out $(DEEPOUT)/simulated/paths
 deep-simulation:: build; bin/tracegen sim -programs discovery -check $(call deep_seeds,1500) -out $(DEEPOUT)/simulated
+deep-simulation:: build; bin/tracegen sim -programs returns -check $(call deep_seeds,500) -out $(DEEPOUT)/simulated
 deep-simulation:: build; bin/tracegen sim -programs volumes -check $(call deep_seeds,1500) -out $(DEEPOUT)/simulated
 
 deep-nodes:: ; CGO_ENABLED=1 TESTLEVEL=merge $(MAKE) race TESTFLAGS='-short=false -timeout 2h' $(call size,,PACKAGES=./internal/shared/proxy)

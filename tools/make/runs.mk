@@ -12,6 +12,7 @@ simulate: build ## Simulate the programs (PROGRAMSEEDS=1-300, EXACT=1) and the c
 	bin/tracegen sim -check -programs all -failing-calls -seeds $(PROGRAMSEEDS) -parallel $(PARALLEL) -out out/simulated/calls
 	bin/tracegen sim -check -programs starts -all-met -seeds 5-8 -parallel $(PARALLEL) -out out/simulated
 	bin/tracegen sim -check -programs discovery -all-met -seeds 1-40 -parallel $(PARALLEL) -out out/simulated
+	bin/tracegen sim -check -programs returns -all-met -seeds 1-50 -parallel $(PARALLEL) -out out/simulated
 	bin/tracegen sim -check -programs volumes -all-met -seeds 1-28 -parallel $(PARALLEL) -out out/simulated
 	bin/tracegen sim -check -seeds $(SIMSEEDS) -twice 50 -all-met -pairs -parallel $(PARALLEL) $(SIMFLAGS) -out out/simulated
 	bin/tracegen sim -check -members -seeds $(MEMBERSEEDS) -twice 50 -all-met -pairs -parallel $(PARALLEL) -out out/simulated

@@ -200,7 +200,11 @@ func TestNoSecondFounder(t *testing.T) {
 			require.Eventually(t, func() bool { return strings.Contains(c.output(), "msg=started") }, time.Minute, time.Millisecond)
 			leader.process.Kill()
 			restart(t, follower, 15*time.Second)
-			assertVote(t, w, follower, c)
+			// The late voter might have lost its disk instead, so both wait for the third, and say so.
+			assert.Contains(t, c.output(), "this voter's disk is new, but the quorum is not")
+			assert.Contains(t, follower.output(), "its disk is new, so it does not vote")
+			restart(t, leader, 15*time.Second)
+			assertVote(t, w, a, b, c)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

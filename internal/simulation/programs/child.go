@@ -77,7 +77,7 @@ func (job Job) serve() error {
 	switch job.Program {
 	case Starts:
 		perform = job.performStarts
-	case Volumes:
+	case Volumes, Returns:
 		perform = job.performVolumes
 	}
 	result, err := perform()

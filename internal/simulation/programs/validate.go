@@ -68,7 +68,8 @@ func Validate(run *simcluster.Cluster, dir string, isKraftd bool) error {
 		return err
 	}
 	recording := filepath.Join(dir, simcluster.TraceDir(0))
-	run.Failure = joinFailures(run.Failure, checkRecording(recording, traces.Options{}, run.Failure != nil, run.Counts))
+	options := traces.Options{Hidden: len(run.EmptiedVoters), HiddenAt: run.EmptiedVoters}
+	run.Failure = joinFailures(run.Failure, checkRecording(recording, options, run.Failure != nil, run.Counts))
 	if run.Failure != nil || !isKraftd {
 		return nil
 	}

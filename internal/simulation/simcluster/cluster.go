@@ -129,6 +129,8 @@ type Cluster struct {
 	// Refused is set if a damage trial has ended early, because the quorum need not recover. DeletedSnapshot is set
 	// if a fault has deleted a snapshot or a log start that the node may not miss, because its log has the same records.
 	Refused, DeletedSnapshot bool
+	// EmptiedVoters has the voters that a script has given an empty disk under their old identity.
+	EmptiedVoters []int32
 
 	mu      sync.Mutex
 	logMu   sync.Mutex

@@ -49,6 +49,11 @@ func (c *Cluster) warningsSince(p *simhost.Process, since time.Duration) (text s
 	return text
 }
 
+// HasWarned reports whether a warning of a node's latest process contains a text.
+func (c *Cluster) HasWarned(n *Node, text string) bool {
+	return strings.Contains(c.warningsSince(n.Process, 0), text)
+}
+
 // checkOwnDamage fails the run if a node's process has put its files at risk, or finds damage that no fault has done. The
 // repair would otherwise hide a missing flush or a wrong write.
 func (c *Cluster) checkOwnDamage(n *Node, p *simhost.Process) {

@@ -151,7 +151,8 @@ func (st *stepper) prepareOutcome(in *input, now core.Ticks) error {
 	if isResponse { // as for a request
 		st.watchSender(in, now)
 		st.cfg.Driver.Locate(in.Message)
-		if in.Message.Error == core.None && in.from.Peer == st.replica.State().Leader {
+		deniesLeading := in.Message.Kind == core.Vote && in.Message.Leader != in.from.Peer // it has lost its disk
+		if in.Message.Error == core.None && !deniesLeading && in.from.Peer == st.replica.State().Leader {
 			st.RecordContact()
 		}
 		if in.Message.Kind == core.BeginQuorumEpoch { // the core excuses a voter that is still receiving a large response

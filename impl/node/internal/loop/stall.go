@@ -132,6 +132,8 @@ func (st *stepper) watchResponse(m *core.Message) {
 			l.stall(StallSnapshotDeleted, "leader %d deleted snapshot %s after %d bytes had arrived, so the transfer starts again: %s",
 				s.Leader, stored(s.Fetching), s.Position, slowRemedy)
 		}
+	case m.Error == core.NotLeaderOrFollower && m.Leader == core.NoReplica: // the leader is gone, and the leader probe explains that
+		monitor.lost = 0
 	case m.Kind != core.Fetch && m.Kind != core.FetchSnapshot, m.Error != core.None: // neither progress nor a setback
 	case m.Kind == core.FetchSnapshot: // a chunk
 		monitor.lost = 0

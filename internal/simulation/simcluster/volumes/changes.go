@@ -70,7 +70,7 @@ func (r *run) changeDirectories() {
 		if c.action == empty {
 			r.commit() // the manual requires a leader
 			r.Logf("the operator replaces the disk of node %d", c.node)
-			r.program.replaceDisk(r.Node(c.node))
+			r.operated.replaceDisk(r.Node(c.node))
 			r.Node(c.node).Held = false
 		}
 	}

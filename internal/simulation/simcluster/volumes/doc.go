@@ -8,6 +8,8 @@
 // Nodes may rightly serve a second cluster for a while, so each write also finds out which cluster has taken it. The only
 // other fault is that a refused founder is cut off for a while.
 //
+// [RunReturn] performs one of the situations of returns.go instead, for tracegen sim -programs returns.
+//
 // Besides the limits, the totals count two excuses:
 //
 //   - directory-changed: a node exited after an action on its directory.

@@ -29,7 +29,7 @@ func Expected() []string {
 	return keys
 }
 
-// program is kraftd or the library.
+// program is kraftd, the library or the application.
 type program interface {
 	serve(*simcluster.Node, *simhost.Process) error
 	// write commits a write at a node, and reports whether it went to the cluster with a certain first write.
@@ -40,6 +40,10 @@ type program interface {
 	allVote() error
 	// leader returns a node that leads, or nil.
 	leader() *simcluster.Node
+}
+
+// operated is a program whose disks are replaced, and whose resources are checked.
+type operated interface {
 	// goroutines is [simcluster.Program.Goroutines].
 	goroutines() int
 	// replaceDisk takes the manual's steps for a lost disk, if the node needs any.
@@ -48,8 +52,9 @@ type program interface {
 
 type run struct {
 	*simcluster.Cluster
-	plan    plan
-	program program
+	plan     plan
+	program  program
+	operated operated // the same, or nil for the application
 	// clusterID is the configured id. creating is set until that cluster has formed.
 	clusterID string
 	creating  bool
@@ -85,7 +90,11 @@ func Run(cfg simcluster.Config) *simcluster.Cluster {
 	return c
 }
 
-func (r *run) perform(c *simcluster.Cluster) {
+// ownID is the id of the cluster under test.
+const ownID = "own-cluster"
+
+// begin adds the nodes, which start once the script releases the cluster's lock.
+func (r *run) begin(c *simcluster.Cluster) {
 	r.Cluster = c
 	r.TakeDefaultLogger()
 	r.ShiftSchedule()
@@ -93,7 +102,10 @@ func (r *run) perform(c *simcluster.Cluster) {
 	for range r.plan.voters {
 		r.Add(&simcluster.Node{Voter: true})
 	}
-	const ownID = "own-cluster"
+}
+
+func (r *run) perform(c *simcluster.Cluster) {
+	r.begin(c)
 	for a, id := range map[action]string{otherCluster: "other-cluster", leftover: ownID} { // no plan has both
 		if r.plan.has(is(a)) {
 			r.ofOther = r.create(id)
@@ -110,7 +122,7 @@ func (r *run) perform(c *simcluster.Cluster) {
 	r.Until("make every node a voter", r.program.allVote)
 	r.commit()
 	r.checkQuorum()
-	r.CheckResourcesAtRest(r.program.goroutines())
+	r.CheckResourcesAtRest(r.operated.goroutines())
 	r.WhileStopped(r.checkVolumes)
 	for _, v := range r.volumes {
 		r.Counts[volumeWrites] += len(v.held.writes)
@@ -129,9 +141,11 @@ func (r *run) serve(n *simcluster.Node, p *simhost.Process) error {
 func (r *run) create(id string) (writes []string) {
 	r.clusterID, r.creating = id, true
 	if r.plan.library {
-		r.program = newLibrary(r)
+		l := newLibrary(r)
+		r.program, r.operated = l, l
 	} else {
-		r.program = newKraftd(r)
+		k := newKraftd(r)
+		r.program, r.operated = k, k
 	}
 	r.Until("create the cluster", r.program.allVote)
 	r.creating = false

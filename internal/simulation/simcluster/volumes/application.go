@@ -1,0 +1,153 @@
+package volumes
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"os"
+	"slices"
+	"strings"
+	"syscall"
+
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/impl/replicated"
+	"github.com/quorate/quorate/internal/simulation/simcluster"
+	"github.com/quorate/quorate/internal/simulation/simhost"
+)
+
+// application embeds a node, and unlike [library] gives it a machine that it has filled, or that an earlier node has used. The
+// ledger of package embedded expects neither, so the machines are compared with each other.
+type application struct {
+	*run
+	// loaded is put into the machine of node 1 while the cluster is created, or at each of its starts.
+	loaded      []string
+	loadsAlways bool
+	// logsNoFirstState lets the founder's Snapshot fail, so that the log begins as those of 0.11 do.
+	logsNoFirstState bool
+	open             map[*simhost.Process]*openNode
+}
+
+type openNode struct {
+	*replicated.Node
+	// reopen makes the process close this node, and open another.
+	reopen func()
+}
+
+// withoutSnapshot is a machine whose Snapshot fails.
+type withoutSnapshot struct{ *journal }
+
+func (withoutSnapshot) Snapshot() (func(io.Writer) error, error) { return nil, errors.ErrUnsupported }
+
+// create forms the cluster, and makes the application the run's program.
+func (a *application) create() {
+	a.program, a.open = a, map[*simhost.Process]*openNode{}
+	a.Record, a.creating = true, true
+	a.Until("create the cluster", a.allVote)
+	a.creating = false
+}
+
+func (a *application) serve(n *simcluster.Node, p *simhost.Process) error {
+	machine, trace := new(journal), a.TraceFile(n)
+	if n.ID == 1 && (a.creating || a.loadsAlways) {
+		machine.writes = []byte(strings.Join(a.loaded, ""))
+	}
+	cfg := replicated.Config{
+		ID: n.ID, Dir: simcluster.DataDir, Addr: n.Addr(), Machine: machine, SnapshotBytes: int64(a.plan.logBytes),
+		Join: simcluster.Addrs(a.Nodes), Bootstrap: a.creating || a.plan.createsCluster(),
+		Logger: slog.New(slog.NewTextHandler(a.Output(p), nil)),
+		Tune: func(cfg *node.Config) {
+			t := simcluster.ScaledTimeouts(unit)
+			cfg.Host, cfg.Trace, cfg.TraceKey = p.Host, trace, []byte(simcluster.TraceKey)
+			cfg.Core.FetchTimeout, cfg.Core.ElectionTimeout = core.Ticks(t.Fetch.Milliseconds()), core.Ticks(t.Election.Milliseconds())
+		},
+	}
+	if n.ID == 1 && a.creating && a.logsNoFirstState {
+		cfg.Machine = withoutSnapshot{machine}
+	}
+	return a.CallIn(p, 0, func(context.Context) error {
+		signals := make(chan os.Signal, 1)
+		defer p.Host.Notify(signals, syscall.SIGTERM)()
+		for {
+			opened, err := replicated.Open(p.Context, cfg)
+			if err != nil {
+				return err
+			}
+			running, reopen := context.WithCancel(p.Context)
+			a.Locked(func() { a.open[p] = &openNode{opened, reopen} })
+			select {
+			case <-signals:
+				reopen()
+				return opened.Close()
+			case <-running.Done():
+			}
+			if err := opened.Close(); err != nil || p.Dead() {
+				return err
+			}
+		}
+	})
+}
+
+func (a *application) reopen(n *simcluster.Node) {
+	a.Logf("node %d is closed and opened again", n.ID)
+	a.open[n.Process].reopen()
+	delete(a.open, n.Process)
+	a.Until("open the node again", a.allVote)
+}
+
+// call runs f with the node of a running process.
+func (a *application) call(n *simcluster.Node, f func(context.Context, *replicated.Node) error) error {
+	opened := a.open[n.Process]
+	if opened == nil || !n.Running() {
+		return fmt.Errorf("node %d: %w", n.ID, simcluster.ErrDown)
+	}
+	return a.CallIn(n.Process, 2, func(ctx context.Context) error { return f(ctx, opened.Node) })
+}
+
+func (a *application) write(n *simcluster.Node, name, first string) (hasFirst bool, err error) {
+	err = a.call(n, func(ctx context.Context, opened *replicated.Node) error {
+		result, err := opened.Apply(ctx, []byte(name))
+		hasFirst = string(result) == first
+		return err
+	})
+	return hasFirst, err
+}
+
+// missing also compares the machines. No write may be under way.
+func (a *application) missing(names []string) ([]string, error) {
+	states := make([][]byte, len(a.Nodes))
+	for i, n := range a.Nodes {
+		err := a.call(n, func(ctx context.Context, opened *replicated.Node) (err error) {
+			states[i], err = opened.Query(ctx, nil)
+			return err
+		})
+		if err != nil {
+			return nil, err
+		}
+		if !bytes.Equal(states[i], states[0]) {
+			a.Failf("diverged", "node 1 has %s, and node %d has %s", states[0], n.ID, states[i])
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return bytes.Contains(states[0], []byte(name)) }), nil
+}
+
+func (a *application) allVote() (err error) {
+	for _, n := range a.Nodes {
+		err = errors.Join(err, a.call(n, func(ctx context.Context, opened *replicated.Node) error {
+			if _, err := opened.Query(ctx, nil); err != nil {
+				return err
+			}
+			if voters := opened.Status().Voters; len(voters) != len(a.Nodes) {
+				return fmt.Errorf("node %d has the voters %v", n.ID, voters)
+			}
+			return nil
+		}))
+	}
+	return err
+}
+
+// leader returns any node, since each forwards its commands.
+func (a *application) leader() *simcluster.Node { return simcluster.Pick(a.Random, a.Nodes...) }
