@@ -182,3 +182,15 @@ func TestWrongDirectory(t *testing.T) {
 		assert.Equal(t, "not-formatted", got, text)
 	}
 }
+
+// The floor of a new voter is no sign of damage.
+func TestFloorOfANewVoter(t *testing.T) {
+	d := newDisks(newScene("1, 2, 3"))
+	d.setLog(1000, nil, 2)
+	d["d2"+metadataDir+"/quorum-state"] = `{"clusterId":"","leaderId":-1,"leaderEpoch":1,"votedId":-1,"appliedOffset":0,` +
+		`"currentVoters":[{"voterId":1},{"voterId":2},{"voterId":3}],"floor":{"offset":4611686018427387904,"epoch":1},"data_version":100}`
+	got, text := outcome(t, examine(t, d))
+	assert.Equal(t, "new-voter", got, text)
+	assert.Contains(t, text, "node 2 has a new disk")
+	assert.Contains(t, text, "Start the voters that have their disks")
+}
