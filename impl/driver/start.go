@@ -50,8 +50,8 @@ func (d *Driver) deleteBefore(start int64) error {
 		return err
 	}
 	for _, old := range ids {
-		if old.End >= start {
-			break
+		if old.End >= start { // the list is ordered by epoch, and a replaced log of another history may have had later ones
+			continue
 		}
 		// An installation and DeleteOld may delete the same file at once.
 		if err := snapshot.Delete(d.snap.fsys, d.dir, old); err != nil && !errors.Is(err, fs.ErrNotExist) {
