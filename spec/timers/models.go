@@ -43,7 +43,19 @@ type Model struct {
 	Transfer bool
 	// Sets is as in [kraft.Model]. There is no limit in flight to lift: a node has only one request, and all of those fit.
 	Sets bool
+	// Observers counts the replicas that are no voters at first.
+	Observers int
+	// Changes is how often a leader may add, remove or update any voter. A removed leader also sends EndQuorumEpoch.
+	Changes uint8
 }
+
+// maxNodes limits the voters and observers together.
+const maxNodes = 5
+
+func (m *Model) size() int { return m.Voters + m.Observers }
+
+// checkQuorumTimeout is one and a half fetch timeouts, as in Kafka.
+func (m *Model) checkQuorumTimeout() uint8 { return m.FetchTimeout * 3 / 2 }
 
 // mergesFlushes reports whether each write is flushed in its own step. Only a restart could show the difference.
 func (m *Model) mergesFlushes() bool { return m.Crashes == 0 || m.StaysDown }
@@ -73,6 +85,12 @@ func (m *Model) constants() string {
 	}
 	if m.Transfer {
 		text += ", a snapshot in transfer"
+	}
+	if m.Observers > 0 {
+		text += fmt.Sprintf(", observers %d", m.Observers)
+	}
+	if m.Changes > 0 {
+		text += fmt.Sprintf(", voter changes %d", m.Changes)
 	}
 	if !m.mergesFlushes() {
 		text += unflushedWrites
@@ -137,6 +155,33 @@ var Models = []Model{
 		Name: "timers-transfer", Why: "one follower resumes the transfer of a snapshot, and the other times out",
 		Voters: 3, PreVote: true, Formed: true, Transfer: true, Epochs: 4, FetchTimeout: 4, ElectionTimeout: 2, Deadline: 16, Stalls: 1,
 	},
+	{
+		Name: "timers-grow", Why: "a sole voter has two observers, the voters change twice, and a node stops",
+		Voters: 1, Observers: 2, PreVote: true, Formed: true, Epochs: 4, FetchTimeout: 4, ElectionTimeout: 2, Deadline: 16,
+		Changes: 2, Crashes: 1, StaysDown: true,
+	},
+	{
+		Name: "timers-change", Why: "one of three voters is removed or updated, perhaps the leader, and a link fails",
+		Voters: 3, PreVote: true, Formed: true, Epochs: 4, FetchTimeout: 4, ElectionTimeout: 2, Deadline: 16, Changes: 1, Cuts: 1,
+	},
+	{
+		Name: "timers-shrink", Why: "two of four voters stop, and the leader regains a majority if it removes one in time",
+		Voters: 4, PreVote: true, Formed: true, Epochs: 3, FetchTimeout: 2, ElectionTimeout: 2, Deadline: 16,
+		Changes: 1, Crashes: 2, StaysDown: true,
+	},
+	{
+		Name: "timers-change-stall", Why: "two voters and an observer change twice, a follower times out, and a response is late",
+		Voters: 2, Observers: 1, PreVote: true, Formed: true, Epochs: 3, FetchTimeout: 4, ElectionTimeout: 2, Deadline: 16,
+		Changes: 2, Stalls: 1, MaxDelay: 1, Delays: 1,
+	},
+	{
+		Name: "timers-handover", Why: "the leader removes itself, and its successor leads before any timeout has passed",
+		Voters: 3, PreVote: true, Formed: true, Epochs: 3, FetchTimeout: 10, ElectionTimeout: 8, Deadline: 6, Changes: 1,
+	},
+	{
+		Name: "timers-change-restart", Why: "without Pre-Vote, a sole voter has an observer, the voters change twice, and a node restarts",
+		Voters: 1, Observers: 1, Epochs: 8, FetchTimeout: 4, ElectionTimeout: 2, Deadline: 16, Changes: 2, Crashes: 1,
+	},
 }
 
 // Module lists the models and mutations of the timed specification.
@@ -151,7 +196,7 @@ var listing = module.Listing[Model, Rules]{
 	},
 	Assumed: []string{"lease", "drift", "delays", "max-delay", "fetch-timeout", "election-timeout", "deadline"},
 	Constants: []module.Constant[Model]{
-		module.Number("voters", 2, 5, func(m *Model) *int { return &m.Voters }),
+		module.Number("voters", 1, maxNodes, func(m *Model) *int { return &m.Voters }),
 		module.Number("epochs", 1, 30, func(m *Model) *kraft.Epoch { return &m.Epochs }),
 		module.Switch("pre-vote", func(m *Model) *bool { return &m.PreVote }),
 		module.Switch("formed", func(m *Model) *bool { return &m.Formed }),
@@ -170,10 +215,17 @@ var listing = module.Listing[Model, Rules]{
 		module.Number("stalls", 0, 3, func(m *Model) *uint8 { return &m.Stalls }),
 		module.Number("resignations", 0, 3, func(m *Model) *uint8 { return &m.Resignations }),
 		module.Switch("sets", func(m *Model) *bool { return &m.Sets }),
+		module.Number("observers", 0, maxNodes-1, func(m *Model) *int { return &m.Observers }),
+		module.Number("changes", 0, 3, func(m *Model) *uint8 { return &m.Changes }),
 	},
 	Check: func(m *Model) error {
-		if m.Transfer && (m.Voters < 3 || m.Epochs < 2 || !m.Formed) {
+		switch {
+		case m.size() < 2 || m.size() > maxNodes:
+			return fmt.Errorf("voters and observers must be 2 to %d together", maxNodes)
+		case m.Transfer && (m.Voters < 3 || m.Epochs < 2 || !m.Formed):
 			return errors.New("the transfer of a snapshot needs a formed quorum, three voters and two epochs")
+		case m.Changes > 0 && m.Lease > 0:
+			return errors.New("lease reads are specified only for static voters: set lease=0 or changes=0")
 		}
 		return nil
 	},

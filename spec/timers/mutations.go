@@ -43,6 +43,25 @@ var Mutations = []module.Mutated[Rules]{
 	bug("no-check-quorum", "a leader that has lost its majority never resigns", "KAFKA-15489",
 		"The leader still reaches one follower, which therefore refuses its pre-vote to the only voter that could win.",
 		"timers-partial", "LeaderInTime", 402, func(r *Rules) { r.Replica.MayResign = func(*kraft.Replica) bool { return false } }),
+	bug("check-quorum-counts-first-voters", "check-quorum counts the initial voters, not the current ones", "a common slip",
+		"The sole voter A adds B. The fetches of B do not count, so A resigns.",
+		"timers-grow", "LeaderStays", 39, func(r *Rules) {
+			r.Replica.KeepsQuorum = func(c *kraft.Ctx, r *kraft.Replica, fetching kraft.Set) bool {
+				return (fetching.With(r.ID) & c.Voters).Len() > c.VoterSet(r).Len()/2
+			}
+		}),
+	bug("removed-leader-keeps-quorum", "a leader that is no longer a voter counts itself for check-quorum", "KAFKA-16531",
+		"A removes itself and loses its link to one of the two other voters. It cannot commit, but the other's fetches keep it leading.",
+		"timers-change", "LeaderGivesUp", 144, func(r *Rules) {
+			r.Replica.KeepsQuorum = func(c *kraft.Ctx, r *kraft.Replica, fetching kraft.Set) bool {
+				return fetching.With(r.ID).Len() > c.VoterSet(r).Len()/2
+			}
+		}),
+	bug("removed-leader-resigns-early", "a leader resigns before its removal is committed", "KIP-853",
+		"A removes itself and resigns at once, although both other voters follow it and lack the record.",
+		"timers-change", "LeaderStays", 2, func(r *Rules) {
+			r.Replica.IsRemoved = func(c *kraft.Ctx, r *kraft.Replica) bool { return !c.IsVoter(r) }
+		}),
 }
 
 // grantsPreVotes makes the replicas in a role grant pre-votes as unattached ones do.

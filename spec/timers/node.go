@@ -27,7 +27,8 @@ type Node struct {
 	Cut kraft.Set
 	// Turn is set while this node acts and the others only respond.
 	Turn bool
-	// spare fills the padding, which an interned value must not have. See also [Node.yields] and [Node.hasForgottenFetch].
+	// spare fills the padding, which an interned value must not have. See also [Node.yields], [Node.hasForgottenFetch]
+	// and [leavesUnasked].
 	spare [7]uint8
 }
 
@@ -70,6 +71,7 @@ func (s *system) take(n *Node, a kraft.ActionID, m *kraft.Msg, args kraft.Args) 
 		s.ctx.Take(kraft.ActionFlush, &n.Replica, nil, kraft.Args{UpTo: n.Log.End()}, &none)
 	}
 	n.noteFetch(&old, m)
+	s.noteLeaving(&old, n, a)
 	if n.Role != old.Role || n.Election.Epoch != old.Election.Epoch {
 		n.Asked, n.Fetchers, n.Lease = 0, 0, [kraft.MaxReplicas]uint8{}
 	}
@@ -85,14 +87,14 @@ func (s *system) take(n *Node, a kraft.ActionID, m *kraft.Msg, args kraft.Args) 
 	return out.Messages(), true
 }
 
-// resetTimer starts the timer of the node's role. Check-quorum waits one and a half fetch timeouts, as in Kafka.
+// resetTimer starts the timer of the node's role.
 func (s *system) resetTimer(n *Node) {
 	n.Fetchers = 0
 	switch n.Role {
 	case kraft.Follower:
 		n.Timer = s.model.FetchTimeout
 	case kraft.Leader:
-		n.Timer = s.model.FetchTimeout * 3 / 2
+		n.Timer = s.model.checkQuorumTimeout()
 	default:
 		n.Timer = n.Timeout
 	}

@@ -18,6 +18,7 @@ const (
 	LeaseExpired
 	LeaderStays
 	WinnerLeads
+	LeaderGivesUp
 )
 
 // Properties lists the properties in the order of their bits.
@@ -37,6 +38,10 @@ var Properties = []contract.Property{
 		Name: "WinnerLeads", Kind: contract.Always, Added: true, Subject: "HandleVoteRequest",
 		Doc: "without leases or delays of an election timeout, no voter stands against the winner that it has voted for and can reach",
 	},
+	{
+		Name: "LeaderGivesUp", Kind: contract.Always, Added: true, Subject: "AddVoter RemoveVoter UpdateVoter",
+		Doc: "where voters change, a leader that reaches no majority of its current voters resigns within two check-quorum timeouts",
+	},
 }
 
 // Ghost is the history that properties need.
@@ -48,16 +53,17 @@ type Ghost struct {
 	// Outdated holds the prospective voters that may count a pre-vote of a node which has since begun to follow, or to lead.
 	// Pre-Vote cannot keep them from deposing that leader.
 	Outdated kraft.Set
-	//lint:ignore U1000 the checker hashes memory, so padding must be explicit
+	// spare fills the padding, since the checker hashes memory. See also [Ghost.isolated].
 	spare [7]uint8
 }
 
 // observed reports whether a step matters to [system.Observe].
 func observed(old, now *Node) bool {
-	endsRound := old.Turn && !now.Turn && now.ID == kraft.ReplicaA
 	changesRole := old.Role != now.Role || old.Election.Epoch != now.Election.Epoch || supportsLeader(old) != supportsLeader(now)
-	return endsRound || changesRole || old.Cut != now.Cut || old.HighWatermark != now.HighWatermark
+	return endsRound(old, now) || changesRole || old.Cut != now.Cut || old.HighWatermark != now.HighWatermark || old.votersAt() != now.votersAt()
 }
+
+func endsRound(old, now *Node) bool { return old.Turn && !now.Turn && now.ID == kraft.ReplicaA }
 
 func linked(a, b *Node) bool {
 	return a.Role != kraft.Down && b.Role != kraft.Down && !a.Cut.Has(b.ID) && !b.Cut.Has(a.ID)
@@ -65,8 +71,8 @@ func linked(a, b *Node) bool {
 
 // Observe implements contract.System.
 func (s *system) Observe(g *Ghost, v *contract.View[Node]) contract.Props {
-	bad := LeaderStays.If(s.deposes(g, v)) | WinnerLeads.If(s.overtakesWinner(v))
-	g.noteOutdated(v)
+	bad := LeaderStays.If(s.deposes(g, v)) | WinnerLeads.If(s.overtakesWinner(v)) | LeaderGivesUp.If(s.outstays(g, v))
+	s.noteOutdated(g, v)
 	return bad | s.observeTime(g, v)
 }
 
@@ -77,40 +83,41 @@ func (s *system) observeTime(g *Ghost, v *contract.View[Node]) contract.Props {
 		g.Committed = max(g.Committed, now.HighWatermark)
 	}
 	switch {
-	case old.Cut != now.Cut || now.Role == kraft.Down && old.Role != kraft.Down:
+	case old.Cut != now.Cut || now.Role == kraft.Down && old.Role != kraft.Down || writesVoters(old, now):
 		g.Leaderless = 0
 	case s.model.Resignations > 0 && old.Role == kraft.Leader && now.Role == kraft.Resigned && old.Timer > 0:
 		g.Leaderless = 0
-	case old.Role == kraft.Follower && (now.Role == kraft.Prospective || now.Role == kraft.Candidate):
+	case old.Role == kraft.Follower && (now.Role == kraft.Prospective || now.Role == kraft.Candidate || leavesUnasked(old, now)):
 		l := nodes[old.Election.Leader.Index()]
-		isStall := old.Timer > 0
+		isStall := old.Timer > 0 && !leavesUnasked(old, now)
 		return FollowerStays.If(!isStall && l.Role == kraft.Leader && l.Election.Epoch == old.Election.Epoch && linked(l, old))
-	case old.Turn && !now.Turn && now.ID == kraft.ReplicaA: // a round ends
+	case endsRound(old, now):
 		g.Leaderless++
-		if !needsLeader(nodes) {
+		if !s.needsLeader(nodes) {
 			g.Leaderless = 0
 		}
 	}
 	return LeaderInTime.If(g.Leaderless > int64(s.model.Deadline))
 }
 
-// needsLeader reports whether the nodes lack a working leader, although one of them can reach a majority.
-func needsLeader(nodes []*Node) bool {
+// needsLeader reports whether the nodes lack a working leader, although one that may stand can reach a majority of its voters.
+// A voter with a later log and another voter set does not count, since the two would not elect each other.
+func (s *system) needsLeader(nodes []*Node) bool {
 	possible := false
 	for _, l := range nodes {
-		reached, following := 0, 0
-		for _, n := range nodes {
-			if linked(l, n) {
-				reached++
-				if n.Election.Epoch == l.Election.Epoch && (n == l || n.Role == kraft.Follower) {
-					following++
-				}
-			}
+		if s.isOutside(l) {
+			continue
 		}
-		if l.Role == kraft.Leader && l.HighWatermark > l.EpochStart && following > len(nodes)/2 {
+		follows := func(n *Node) bool {
+			return n.Election.Epoch == l.Election.Epoch && (n == l || n.Role == kraft.Follower)
+		}
+		if l.Role == kraft.Leader && l.HighWatermark > l.EpochStart && s.reachesMajority(l, nodes, follows) {
 			return false
 		}
-		possible = possible || reached > len(nodes)/2
+		mayElect := func(n *Node) bool {
+			return s.voters(n) == s.voters(l) || l.Log.Position().Reaches(n.Log.Position())
+		}
+		possible = possible || s.reachesMajority(l, nodes, mayElect)
 	}
 	return possible
 }
@@ -145,5 +152,6 @@ func (s *system) DescribeGhost(g *Ghost) []contract.Field {
 	fields.Add("committed", fmt.Sprint(g.Committed), g.Committed > 0)
 	fields.Add("outdatedPreVotes", g.Outdated.String(), g.Outdated != 0)
 	fields.Add("roundsWithoutLeader", fmt.Sprint(g.Leaderless), g.Leaderless > 0)
+	fields.Add("roundsIsolated", fmt.Sprint(g.spare[:s.model.size()]), g.spare != Ghost{}.spare)
 	return fields
 }

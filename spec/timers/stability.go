@@ -8,23 +8,34 @@ import (
 )
 
 // This file defines LeaderStays: the purpose of Pre-Vote (KIP-996), and the limit of check-quorum (KAFKA-15489).
-// It also defines WinnerLeads: the reason why a vote restarts the voter's timer.
+// It also defines WinnerLeads: the reason why a vote restarts the voter's timer. A majority is one of the leader's current voters.
 
 // deposes reports whether a step ends a leadership that a majority follows, or begins an epoch that will end it.
 func (s *system) deposes(g *Ghost, v *contract.View[Node]) bool {
 	old, now := v.Old, v.P[v.Actor]
 	before := v.P
 	before[v.Actor] = old
-	leader := followedLeader(before[:v.N])
-	switch {
-	case leader == nil:
-		return false
-	case leader == old:
-		// In its own turn, a leader whose timer still runs can lose its role only in a crash.
-		crashes := now.Role == kraft.Down || old.Turn && old.Timer > 0 && now.Election.Epoch == old.Election.Epoch
-		return now.Role != kraft.Leader && !crashes
+	if old == s.followedLeader(before[:v.N], supportsLeader) {
+		// In its own turn, a leader that is not due to resign may crash, or be asked to resign.
+		stops := old.Turn && (old.Timer > 0 || s.leadsAlone(old)) && now.Election.Epoch == old.Election.Epoch && !leavesUnasked(old, now)
+		return now.Role != kraft.Leader && now.Role != kraft.Down && !stops && !s.isOutside(now)
 	}
-	return s.model.PreVote && now.Election.Epoch > leader.Election.Epoch && !g.Outdated.Has(now.ID)
+	leader := s.followedLeader(before[:v.N], s.protectsLeader)
+	return s.model.PreVote && leader != nil && now.Election.Epoch > leader.Election.Epoch && !g.Outdated.Has(now.ID)
+}
+
+// leavesUnasked reports whether a leader or follower gives up its role within its epoch, for another reason than its timer or a
+// fault. The states alone would not tell that from a crash or a stall.
+func leavesUnasked(old, now *Node) bool { return old.spare[2] != now.spare[2] }
+
+// noteLeaving flips the spare byte of [leavesUnasked] after such an action. In the protocol, only a removed leader takes one.
+func (s *system) noteLeaving(old, now *Node, a kraft.ActionID) {
+	leaves := (old.Role == kraft.Leader || old.Role == kraft.Follower) && now.Role != old.Role && now.Election.Epoch == old.Election.Epoch
+	timesOut := slices.Contains(expired, a) && !s.leadsAlone(old)
+	isFault := a == kraft.ActionCrash || a == kraft.ActionResign && !s.mustResign(old)
+	if leaves && !timesOut && !isFault {
+		now.spare[2] ^= 1
+	}
 }
 
 // overtakesWinner reports whether a voter stands although a majority, with itself, has just voted for a node that it can reach.
@@ -36,32 +47,31 @@ func (s *system) overtakesWinner(v *contract.View[Node]) bool {
 	if !stands || !isTimely || old.Election.Voted == kraft.Nobody {
 		return false
 	}
-	winner, votes := v.P[old.Election.Voted.Index()], 1
-	for _, n := range v.P[:v.N] {
-		votedAlike := n.Election.Epoch == old.Election.Epoch && n.Election.Voted == winner.ID
-		if n != now && votedAlike && linked(winner, n) {
-			votes++
-		}
+	winner := v.P[old.Election.Voted.Index()]
+	votedAlike := func(n *Node) bool {
+		return n == now || n.Election.Epoch == old.Election.Epoch && n.Election.Voted == winner.ID
 	}
 	stillClaims := winner.Election.Epoch == old.Election.Epoch && (winner.Role == kraft.Candidate || winner.Role == kraft.Leader)
-	return stillClaims && linked(winner, old) && votes > v.N/2
+	return stillClaims && linked(winner, old) && s.reachesMajority(winner, v.P[:v.N], votedAlike)
 }
 
-// followedLeader returns the leader of the latest epoch, if a majority reaches it and has fetched from it.
-func followedLeader(nodes []*Node) *Node {
+// followedLeader returns the leader of the latest epoch, if it reaches a majority of its voters that follow it, and its removal
+// is not committed.
+func (s *system) followedLeader(nodes []*Node, follows func(*Node) bool) *Node {
 	latest := slices.MaxFunc(nodes, func(a, b *Node) int { return int(a.Election.Epoch - b.Election.Epoch) }).Election.Epoch
+	followsLatest := func(n *Node) bool { return n.Election.Epoch == latest && follows(n) }
 	for _, l := range nodes {
-		following := 0
-		for _, n := range nodes {
-			if linked(l, n) && n.Election.Epoch == latest && supportsLeader(n) {
-				following++
-			}
-		}
-		if l.Role == kraft.Leader && l.Election.Epoch == latest && following > len(nodes)/2 {
+		if l.Role == kraft.Leader && l.Election.Epoch == latest && !s.isOutside(l) && s.reachesMajority(l, nodes, followsLatest) {
 			return l
 		}
 	}
 	return nil
+}
+
+// protectsLeader reports whether a node must refuse pre-votes. A new voter need not until it has the record that adds it, since
+// observers grant them (docs/findings.md).
+func (s *system) protectsLeader(n *Node) bool {
+	return n.Role == kraft.Leader || supportsLeader(n) && s.voters(n).Has(n.ID)
 }
 
 // supportsLeader reports whether a node leads, or has fetched from its leader since its timer last fired.
@@ -86,15 +96,15 @@ func (n *Node) noteFetch(old *Node, m *kraft.Msg) {
 }
 
 // noteOutdated updates [Ghost.Outdated] after a step.
-func (g *Ghost) noteOutdated(v *contract.View[Node]) {
+func (s *system) noteOutdated(g *Ghost, v *contract.View[Node]) {
 	actor := v.P[v.Actor]
-	beginsToSupport := supportsLeader(actor) && !supportsLeader(v.Old)
+	beginsToProtect := s.protectsLeader(actor) && !s.protectsLeader(v.Old)
 	for _, n := range v.P[:v.N] {
 		mayCountActor := n.Granted.Has(actor.ID) || n.Awaited == actor.ID
 		switch {
 		case n.Role != kraft.Prospective:
 			g.Outdated &^= kraft.SetOf(n.ID)
-		case beginsToSupport && mayCountActor:
+		case beginsToProtect && mayCountActor:
 			g.Outdated = g.Outdated.With(n.ID)
 		}
 	}

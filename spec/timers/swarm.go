@@ -20,5 +20,6 @@ var swarm = module.Swarm{
 		{"fast-failover=0", "fast-failover=0", "fast-failover=1 pre-vote=1"},
 		{"stalls=0", "stalls=0", "stalls=2 pre-vote=1"},
 		{"resignations=0", "resignations=0", "resignations=2"},
+		{"changes=0", "changes=0", "changes=2 lease=0", "changes=3 lease=0 voters=1 observers=2", "changes=3 lease=0 voters=3 observers=2"},
 	},
 }

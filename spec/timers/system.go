@@ -27,6 +27,7 @@ const (
 	budgetDrift
 	budgetStalls
 	budgetResignations
+	budgetChanges
 )
 
 // snapshotParts is the size of a snapshot. Each response has one part.
@@ -49,20 +50,20 @@ type system struct {
 }
 
 func newSystem(m *Model, r *Rules) *system {
-	replicas := &kraft.Model{Voters: m.Voters, Epochs: 1, Formed: m.Formed, StaysDown: m.StaysDown}
+	replicas := &kraft.Model{Voters: m.Voters, Observers: m.Observers, Updates: m.Changes, Epochs: 1, Formed: m.Formed, StaysDown: m.StaysDown}
 	if m.PreVote {
-		replicas.PreVote = kraft.All(m.Voters)
+		replicas.PreVote = kraft.All(m.size())
 	}
 	if m.Transfer {
 		replicas.Start, replicas.Parts = kraft.StartTransfer, snapshotParts
 		replicas.Epochs, replicas.Records, replicas.Snapshots = 2, 2, 1 // for the steps that lead there
 	}
 	s := &system{model: m, rules: r, inner: kraft.NewSystem(replicas, kraft.Variant{})}
-	s.ctx = kraft.Ctx{Rules: &r.Replica, Voters: replicas.VoterSet()}
+	s.ctx = kraft.Ctx{Rules: &r.Replica, Voters: replicas.VoterSet(), Dynamic: replicas.Dynamic(), Directories: replicas.Dynamic()}
 	s.constants, s.info = s.ctx, *s.inner.Info()
 	s.info.Name, s.info.Constants = m.Name, []contract.Constant{{Name: "model", Value: m.constants()}}
 	s.info.Actions, s.info.AddedActions, s.info.Properties = actionNames, nil, Properties
-	s.info.Bounds, s.info.MaxInFlight = []string{"epochs"}, m.Voters
+	s.info.Bounds, s.info.MaxInFlight = []string{"epochs"}, m.size()
 	s.info.Sets = m.Sets
 	s.info.Correction = "check-quorum now counts only valid fetches, and a follower that becomes unattached restarts its timer"
 	s.info.Superseded = m.superseded
@@ -74,7 +75,12 @@ func newSystem(m *Model, r *Rules) *system {
 	s.info.Hides = []string{
 		"Election timeouts are fixed and distinct, ascending or descending. The model omits other random timeouts.",
 		"A node has one request in flight, and a request that is ignored times out within the tick.",
-		"Writes are flushed within the tick, a cut link stays cut, and the voter set is static.",
+		"Writes are flushed within the tick, and a cut link stays cut.",
+	}
+	if m.Changes > 0 {
+		s.info.Budgets = append(s.info.Budgets, contract.BudgetInfo{Name: "voter changes", Limit: m.Changes})
+	} else {
+		s.info.Hides = append(s.info.Hides, "The voter set is static.")
 	}
 	s.info.FormatStep = func(who int, i contract.Instance) string {
 		switch a := kraft.ActionID(i.Action); {
@@ -149,6 +155,9 @@ func (s *system) due(n *Node, out *steps) bool {
 		n.Role == kraft.Prospective && n.Promise == 0 && s.try(n, kraft.ActionBecomeCandidate, kraft.Args{}, out) {
 		return true
 	}
+	if s.mustResign(n) && s.try(n, kraft.ActionResign, kraft.Args{}, out) {
+		return true
+	}
 	if n.Timer == 0 && n.Promise == 0 {
 		for _, a := range expired {
 			if s.try(n, a, kraft.Args{}, out) {
@@ -156,18 +165,18 @@ func (s *system) due(n *Node, out *steps) bool {
 			}
 		}
 	}
-	for i := range s.model.Voters {
+	for i := range s.model.size() {
 		args := kraft.Args{Dst: kraft.ID(i + 1)}
 		if n.Awaited != kraft.Nobody || (n.Asked | n.Cut).Has(args.Dst) {
 			continue
 		}
-		if s.model.Resignations > 0 && s.try(n, kraft.ActionSendEndQuorumEpoch, args, out) {
+		if s.model.Resignations+s.model.Changes > 0 && s.try(n, kraft.ActionSendEndQuorumEpoch, args, out) {
 			return true
 		}
 		if s.try(n, kraft.ActionSendFetchSnapshot, args, out) {
 			return true
 		}
-		if s.try(n, kraft.ActionSendVoteRequest, args, out) || s.try(n, kraft.ActionSendFetch, args, out) ||
+		if s.try(n, kraft.ActionSendVoteRequest, args, out) || s.asks(n, args.Dst) && s.try(n, kraft.ActionSendFetch, args, out) ||
 			(s.model.Lease > 0 || n.End[i] == kraft.Unknown || !n.Fetchers.Has(args.Dst) && n.Timer < s.model.FetchTimeout) && s.try(n, kraft.ActionSendBeginQuorumEpoch, args, out) {
 			return true
 		}
@@ -208,8 +217,12 @@ func (s *system) Local(n *Node, b contract.Budget, out *steps) {
 		if idle && n.Timer > 0 {
 			s.try(n, kraft.ActionResign, kraft.Args{}, out)
 		}
+	case budgetChanges:
+		if idle {
+			s.changeVoters(n, out)
+		}
 	case budgetCuts:
-		for id := n.ID + 1; int(id) <= s.model.Voters; id++ {
+		for id := n.ID + 1; int(id) <= s.model.size(); id++ {
 			if next := *n; !n.Cut.Has(id) {
 				next.Cut = n.Cut.With(id)
 				s.add(n, &next, actionCutLink, kraft.Args{Dst: id}, nil, out)
@@ -243,7 +256,7 @@ func (s *system) endTurn(n *Node, a kraft.ActionID, out *steps) {
 	} else {
 		next.Asked = 0
 	}
-	s.add(n, &next, a, kraft.Args{}, []kraft.Msg{{Kind: noKind, Src: n.ID, Dst: n.ID%kraft.ID(s.model.Voters) + 1}}, out)
+	s.add(n, &next, a, kraft.Args{}, []kraft.Msg{{Kind: noKind, Src: n.ID, Dst: n.ID%kraft.ID(s.model.size()) + 1}}, out)
 }
 
 // Deliver implements contract.System.
