@@ -28,7 +28,7 @@ var returnDefects = []planted.Fault{
 		in("restart.go", "r.isStarting = cfg.AsksAllAtStart &&", "r.isStarting = false &&"),
 	}},
 	{Name: "used-machine-keeps-its-state", What: "diverged", Edits: []planted.Edit{
-		edit("impl/replicated/usedmachines.go", "\t\tif m.id.is(id) {\n\t\t\treturn m.first", "\t\tif m.id.is(id) && false {\n\t\t\treturn m.first"),
+		edit("impl/replicated/usedmachines.go", "case m == nil:", "case true:"),
 	}},
 	{Name: "first-state-not-logged", What: "diverged|lost", Edits: []planted.Edit{
 		edit("impl/replicated/firststate.go", "first != nil && (first.err == nil", "false && (first.err == nil"),

@@ -41,7 +41,7 @@ func TestNoFaultIsStale(t *testing.T) {
 
 	for name, list := range map[string][]planted.Fault{
 		"Core": Core, "publishedFaults": publishedFaults, "subjectFaults": subjectFaults, "negatedRows": negatedRows,
-		"floorDefects": floorDefects, "walkFaults": walkFaults, "fileFaults": fileFaults,
+		"floorDefects": floorDefects, "returnDefects": returnDefects, "walkFaults": walkFaults, "fileFaults": fileFaults,
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, d := range list {
