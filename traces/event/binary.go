@@ -89,7 +89,7 @@ func AppendBinary(dst []byte, e *Event) []byte {
 	flags := flag(e.Args != Args{}, hasArgs)
 	flags |= flag(e.Recv != nil, hasRecv)
 	flags |= flag(len(e.Send) > 0, hasSend)
-	flags |= flag(e.State.Has != 0, hasState)
+	flags |= flag(!e.State.IsEmpty(), hasState)
 	flags |= flag(e.Log != nil, hasLog)
 	flags |= flag(e.Durable != nil, hasDurable)
 	flags |= flag(e.Attach != nil, hasAttach)
@@ -214,9 +214,24 @@ func putArgs(dst []byte, a *Args) []byte {
 	return dst
 }
 
+// beforeMore announces Message.More, for which no flag is left. It is the encoding of -2, which Conn.From, the next value, never
+// has. So a message without such fields is encoded as in the first version.
+const beforeMore = 3
+
+func putMore(dst []byte, more []Field) []byte {
+	dst = binary.AppendUvarint(dst, uint64(len(more)))
+	for _, f := range more {
+		dst = putIDs(putInt(putText(dst, f.Name), f.Number), f.Replicas)
+	}
+	return dst
+}
+
 func putMessage(dst []byte, m *Message) []byte {
 	at := len(dst)
 	dst = append(dst, 0, 0) // its flags
+	if len(m.More) > 0 {
+		dst = putMore(append(dst, beforeMore), m.More)
+	}
 	dst = putInt(dst, int64(m.Conn.From))
 	dst = putInt(dst, int64(m.Conn.To))
 	dst = putInt(dst, int64(m.Conn.Inc))
@@ -259,6 +274,9 @@ func putState(dst []byte, s *State) []byte {
 	if s.Snapshot == (SnapshotID{}) {
 		has &^= HasSnapshot
 	}
+	if len(s.More) > 0 {
+		has |= hasMore
+	}
 	dst = binary.AppendUvarint(dst, uint64(has))
 	if has&HasRole != 0 {
 		dst = putText(dst, s.Role)
@@ -285,6 +303,9 @@ func putState(dst []byte, s *State) []byte {
 	}
 	if has&HasFloor != 0 {
 		dst = putInt(putInt(dst, s.Floor.End), int64(s.Floor.Epoch))
+	}
+	if has&hasMore != 0 {
+		dst = putMore(dst, s.More)
 	}
 	return dst
 }

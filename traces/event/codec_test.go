@@ -79,11 +79,14 @@ func TestEveryFieldIsCoded(t *testing.T) {
 func fullEvent() Event {
 	m := Message{Conn: Conn{1, 2, 3, 4}, Correlation: 5, Response: true, Kind: Fetch, External: true, Epoch: 6, Leader: 7,
 		Error: 8, PreVote: true, Granted: true, Offset: 9, LastEpoch: 10, HighWatermark: 11, Diverging: &EpochEnd{12, 13},
-		Records: []Run{{14, KRaftVoters, 1, []Node{{53, "kR"}}}}, Read: 16, Snapshot: SnapshotID{35, 36}, Position: 37, Bytes: 38, Size: 39}
+		Records: []Run{{14, KRaftVoters, 1, []Node{{53, "kR"}}}}, Read: 16, Snapshot: SnapshotID{35, 36}, Position: 37, Bytes: 38, Size: 39,
+		More: []Field{{"sent", 60, []int32{61}}}}
 	recv := m
+	recv.More = []Field{{"received", 62, []int32{63}}}
 	recv.Diverging, recv.Records = &EpochEnd{21, 22}, []Run{{Epoch: 23, Kind: KRaftVoters, Count: 1, Voters: []Node{{53, "kS"}}}}
 	return Event{Node: Node{1, "kQ"}, Inc: 2, Seq: 3, Step: 4, Action: "HandleFetchResponse", Args: Args{5, true, 6, SnapshotID{25, 26}, &Node{54, "kT"}, 9},
-		Recv: &recv, Send: []Message{m}, State: State{1<<14 - 1, "Leader", 7, 8, 9, 10, 11, 12, 13, 14, 15, SnapshotID{27, 28}, Fetching{SnapshotID{29, 30}, 31}, []Node{{55, "kU"}}, Position{56, 57}},
+		Recv: &recv, Send: []Message{m}, State: State{1<<14 - 1, "Leader", 7, 8, 9, 10, 11, 12, 13, 14, 15, SnapshotID{27, 28}, Fetching{SnapshotID{29, 30}, 31}, []Node{{55, "kU"}}, Position{56, 57},
+			[]Field{{"kept", 64, []int32{65}}}},
 		Log: &LogChange{16, 32, 17, []Run{{18, KRaftVoters, 1, []Node{{56, "kV"}}}}, 20, false}, Durable: &Durable{true, 21, SnapshotID{33, 34}},
 		Attach: &Attach{22, []Run{{40, KRaftVoters, 1, []Node{{57, "kW"}}}}, []SnapshotID{{42, 43}}, []Node{{58, "kX"}}, 44, []int32{45}, true,
 			&Leading{46, true, []ReplicaEnd{{47, 48}}, 49, 50, []int32{51}}}, Detach: &Detach{52}}

@@ -129,7 +129,16 @@ var messageFields = ndjson.Object[Message]{
 	ndjson.May("position", func(s *scanner, m *Message) { m.Position = s.Int(math.MinInt64, math.MaxInt64) }),
 	ndjson.May("bytes", func(s *scanner, m *Message) { m.Bytes = s.Natural() }),
 	ndjson.May("size", func(s *scanner, m *Message) { m.Size = s.Int(math.MinInt64, math.MaxInt64) }),
+	ndjson.May("more", func(s *scanner, m *Message) { ndjson.Each(s, &m.More, readField) }),
 }
+
+var namedFields = ndjson.Object[Field]{
+	ndjson.Must("name", func(s *scanner, f *Field) { f.Name = s.Name() }),
+	ndjson.May("number", func(s *scanner, f *Field) { f.Number = s.Int(math.MinInt64, math.MaxInt64) }),
+	ndjson.May("replicas", func(s *scanner, f *Field) { ndjson.Each(s, &f.Replicas, readID) }),
+}
+
+func readField(s *scanner, f *Field) { namedFields.Read(s, f) }
 
 func readMessage(s *scanner, m *Message) { messageFields.Read(s, m) }
 
@@ -183,8 +192,8 @@ var positionFields = ndjson.Object[Position]{
 }
 
 func readState(s *scanner, of *State) (copyable bool) {
-	of.Has = StateFields(stateFields.Read(s, of))
-	return of.Voters == nil
+	of.Has = StateFields(stateFields.Read(s, of)) &^ hasMore
+	return of.Voters == nil && of.More == nil
 }
 
 // stateFields are in the order of the bits of [StateFields].
@@ -203,6 +212,7 @@ var stateFields = ndjson.Object[State]{
 	ndjson.May("fetching", func(s *scanner, of *State) { fetchingFields.Tuple(s, &of.Fetching) }),
 	ndjson.May("voters", func(s *scanner, of *State) { ndjson.Each(s, &of.Voters, readNode) }),
 	ndjson.May("floor", func(s *scanner, of *State) { positionFields.Tuple(s, &of.Floor) }),
+	ndjson.May("more", func(s *scanner, of *State) { ndjson.Each(s, &of.More, readField) }),
 }
 
 var logFields = ndjson.Object[LogChange]{

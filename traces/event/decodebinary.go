@@ -281,6 +281,10 @@ func (d *binaryDecoder) message(field string, m *Message) {
 	if b := d.bytes(field, 2); b != nil {
 		flags = binary.LittleEndian.Uint16(b) // all 16 flag bits are defined
 	}
+	if d.at < len(d.b) && d.b[d.at] == beforeMore {
+		d.at++
+		m.More = d.more("more")
+	}
 	m.Conn.From = d.int32("conn.from", -1)
 	m.Conn.To = d.int32("conn.to", -1)
 	m.Conn.Inc = d.int32("conn.inc", 0)
@@ -313,7 +317,7 @@ func (d *binaryDecoder) message(field string, m *Message) {
 }
 
 func (d *binaryDecoder) state(s *State) {
-	s.Has = StateFields(d.positive("state", 1, uint64(HasFloor<<1-1)))
+	s.Has = StateFields(d.positive("state", 1, uint64(hasMore<<1-1)))
 	if s.Has&HasRole != 0 {
 		s.Role = d.text("state.role")
 	}
@@ -343,6 +347,16 @@ func (d *binaryDecoder) state(s *State) {
 		s.Floor.End = d.offset("state.floor")
 		s.Floor.Epoch = d.int32("state.floor", 0)
 	}
+	if s.Has&hasMore != 0 {
+		s.Has, s.More = s.Has&^hasMore, d.more("state.more")
+	}
+}
+
+func (d *binaryDecoder) more(field string) (more []Field) {
+	for range d.count(field, 1, 3) {
+		more = append(more, Field{Name: d.text(field), Number: d.int(field, math.MinInt64, math.MaxInt64), Replicas: d.ids(field)})
+	}
+	return more
 }
 
 func (d *binaryDecoder) logChange(l *LogChange) {

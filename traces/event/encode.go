@@ -22,7 +22,7 @@ func AppendJSON(dst []byte, e *Event) []byte {
 	if len(e.Send) > 0 {
 		dst = appendList(append(dst, `,"send":`...), e.Send, appendMessage)
 	}
-	if e.State.Has != 0 {
+	if !e.State.IsEmpty() {
 		dst = appendState(append(dst, `,"state":`...), &e.State)
 	}
 	if e.Log != nil {
@@ -145,6 +145,22 @@ func appendMessage(dst []byte, m *Message) []byte {
 	dst = appendIf(m.Position != 0, dst, `,"position":`, m.Position)
 	dst = appendIf(m.Bytes != 0, dst, `,"bytes":`, m.Bytes)
 	dst = appendIf(m.Size != 0, dst, `,"size":`, m.Size)
+	return append(appendMore(dst, m.More), '}')
+}
+
+func appendMore(dst []byte, more []Field) []byte {
+	if len(more) == 0 {
+		return dst
+	}
+	return appendList(append(dst, `,"more":`...), more, appendField)
+}
+
+func appendField(dst []byte, f *Field) []byte {
+	dst = ndjson.AppendText(append(dst, `{"name":`...), f.Name)
+	dst = appendIf(f.Number != 0, dst, `,"number":`, f.Number)
+	if len(f.Replicas) > 0 {
+		dst = appendList(append(dst, `,"replicas":`...), f.Replicas, appendID)
+	}
 	return append(dst, '}')
 }
 
@@ -189,7 +205,7 @@ func appendState(dst []byte, s *State) []byte {
 		dst = ndjson.AppendInt(dst, `,"floor":[`, s.Floor.End)
 		dst = append(ndjson.AppendInt(dst, `,`, int64(s.Floor.Epoch)), ']')
 	}
-	return closeObject(dst, at)
+	return closeObject(appendMore(dst, s.More), at)
 }
 
 func appendLog(dst []byte, l *LogChange) []byte {

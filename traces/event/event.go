@@ -135,6 +135,19 @@ type Message struct {
 	// Position is the offset of a FetchSnapshot chunk. A response also has the chunk's length in Bytes, and the
 	// Size of the whole snapshot.
 	Position, Bytes, Size int64
+	// More has the other fields that are not zero.
+	More []Field
+}
+
+// Field is a variable of the specification, or a field of a message, that this package does not know. The validator compares
+// every such value that the specification declares, and takes one that is absent for zero.
+type Field struct {
+	// Name is that of the specification, with a small first letter.
+	Name string
+	// Number is a number, or 1 for true.
+	Number int64
+	// Replicas has the members of a set, or one replica. An array has a Field for each entry, whose replica is given here.
+	Replicas []int32
 }
 
 // EpochEnd is an epoch and the offset where it ends (exclusive).
@@ -180,6 +193,7 @@ const (
 	HasFetching
 	HasVoters
 	HasFloor
+	hasMore // only in the encoded forms, since State.More shows it
 )
 
 // State holds the values observed of a replica after an action. Has lists the fields that were observed.
@@ -209,7 +223,12 @@ type State struct {
 	Voters []Node
 	// Floor is the position that the log must reach again after it has lost records. It is omitted if there is none.
 	Floor Position
+	// More has the other variables that are not zero, and the switches that the replica has.
+	More []Field
 }
+
+// IsEmpty reports whether nothing was observed.
+func (s *State) IsEmpty() bool { return s.Has == 0 && len(s.More) == 0 }
 
 // Position is the end of a log, with the epoch of its last record.
 type Position struct {

@@ -94,8 +94,14 @@ func randomEvent(r *rand.Rand) Event {
 	e.State = State{StateFields(r.IntN(1 << 14)), text(r), number(r, 0), number(r, -1), number(r, -1), offset(r, -1),
 		offset(r, 0), offset(r, 0), number(r, -1), offset(r, 0), r.Uint64(),
 		randomSnapshot(r), Fetching{SnapshotID{offset(r, 0), number(r, 0)}, offset(r, 0)}, randomNodes(r),
-		Position{offset(r, 0), number(r, 0)}}
+		Position{offset(r, 0), number(r, 0)}, nil}
 	e.State = normal(e.State)
+	if r.IntN(4) == 0 {
+		e.State.More = []Field{{text(r), offset(r, -1), nil}, {text(r), 0, []int32{number(r, 0), number(r, 0)}}}
+		for i := range e.Send {
+			e.Send[i].More = e.State.More[i%2:]
+		}
+	}
 	if r.IntN(2) == 0 {
 		e.Log = &LogChange{offset(r, -1), offset(r, 0), offset(r, 0), randomRuns(r), r.Uint64(), false}
 		if r.IntN(4) == 0 {
