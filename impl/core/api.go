@@ -235,23 +235,6 @@ type Snapshot struct {
 	Size int64 // file size in bytes
 }
 
-// MessageKind is a request type of the protocol.
-type MessageKind uint8
-
-// Message kinds.
-const (
-	Vote MessageKind = iota + 1
-	BeginQuorumEpoch
-	EndQuorumEpoch
-	Fetch
-	FetchSnapshot
-)
-
-var kindNames = [...]string{"", event.Vote, event.BeginQuorumEpoch, event.EndQuorumEpoch, event.Fetch,
-	event.FetchSnapshot}
-
-func (k MessageKind) String() string { return kindNames[k] }
-
 // BatchInfo describes one record batch of a Fetch response.
 type BatchInfo struct {
 	Base  Offset // offset of the first record
@@ -265,84 +248,6 @@ type BatchInfo struct {
 	Size int
 	// Controls are the records of a control batch, nil if all are LeaderChange.
 	Controls []ControlRecord
-}
-
-// Message holds the fields of a request or response that the protocol uses. Each field has one meaning,
-// and its comment names the messages that carry it. In others it is zero.
-//
-// The core retains no pointer into an input message after Step returns. The driver must retain no pointer into an
-// Op's message after it has executed the Op.
-type Message struct {
-	Kind     MessageKind
-	Response bool
-
-	// From is the sender of a request: candidate, leader or fetching replica.
-	From ReplicaKey
-	// To is the intended recipient of a Vote or BeginQuorumEpoch request (VoterId, VoterDirectoryId). Its ID is
-	// NoReplica if the request names no recipient.
-	To ReplicaKey
-	// Epoch is the epoch that the sender states (in Fetch and FetchSnapshot
-	// CurrentLeaderEpoch).
-	Epoch Epoch
-
-	// Error is the error code of a response. The driver reports a top-level error as InputRequestFailed instead.
-	Error ErrorCode
-	// Leader is the leader named in a response, or NoReplica.
-	Leader ReplicaID
-
-	// PreVote marks a Vote request or response as a pre-vote. Responses do not carry it on the wire, so the
-	// requester fills it in.
-	PreVote bool
-	// Granted is set in a Vote response that grants the vote.
-	Granted bool
-
-	// Offset is the log end offset in a Vote request, the fetch offset in a Fetch
-	// request, and where the records begin in a Fetch response that has any.
-	Offset Offset
-	// LastEpoch is the epoch of the record before Offset (Vote, Fetch requests).
-	LastEpoch Epoch
-
-	// HighWatermark is the sender's high watermark in a Fetch request or response, or UnknownOffset. In requests
-	// before version 18 it is NoHighWatermark.
-	HighWatermark Offset
-	// MaxWait is used in Fetch requests, and MaxBytes in Fetch and FetchSnapshot requests.
-	MaxWait  Ticks
-	MaxBytes int32
-	// LastChecksum, in a Fetch request, is the checksum of the sender's batch that ends at Offset, or 0. Nodes compare it
-	// before the core gets the request. The core neither sets nor reads it.
-	LastChecksum uint32
-	// Diverging is the diverging epoch in a Fetch response, or NoEpochEnd if the logs do not diverge.
-	Diverging EpochEnd
-	// InBatch is the number of records between the start of a batch in the receiver's log and the offset
-	// in it that a Fetch names: Offset in a request, Diverging.End in a response. It is 0 at a batch
-	// boundary. It is not on the wire: the receiver fills it in.
-	InBatch Offset
-	// Batches and Records are used in Fetch responses. Batches describes the whole batches in Records.
-	Batches []BatchInfo
-	Records []byte
-
-	// SnapshotID is used in FetchSnapshot, and in a Fetch response that redirects the follower to a snapshot.
-	// Otherwise it is NoSnapshot.
-	SnapshotID SnapshotID
-	// Position is the first byte of a FetchSnapshot request or response. The response also has the snapshot's total
-	// Size and the Chunk that begins at Position.
-	Position int64
-	Size     int64
-	Chunk    []byte
-
-	// Preferred lists the preferred successors in an EndQuorumEpoch request.
-	Preferred []ReplicaKey
-
-	// Read is the read round that a BeginQuorumEpoch request and its response confirm, or 0. It is for
-	// the trace, and not on the wire: the requester fills it in.
-	Read int64
-
-	// Window in a Fetch request is 1 if the sender supports pipelining. In a response it is how many
-	// fetches the follower may have in flight. If it is not 0, Offset and LastEpoch are the position to
-	// which the response refers.
-	Window int
-	// Pipelined marks a Fetch or BeginQuorumEpoch request that follows possibly unanswered ones of its kind on the same connection.
-	Pipelined bool
 }
 
 // InputKind is the type of an Input.

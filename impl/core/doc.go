@@ -27,6 +27,7 @@
 // The frame:
 //
 //	api.go, config.go            inputs, effects and settings
+//	messages.go                  the kinds of messages, their fields and their handlers
 //	replica.go                   the state, its invariants, and Step
 //	restart.go, disk.go          the state at a start
 //	requests.go, responses.go    requests in flight, and what all responses have in common

@@ -1,5 +1,7 @@
 package core
 
+import "github.com/quorate/quorate/traces/event"
+
 // Replica is one KRaft replica. It is not safe for concurrent use.
 //
 // These invariants hold at the end of every step, where assertInvariants checks them:
@@ -156,6 +158,37 @@ func (r *Replica) State() State {
 	}
 	if r.role == Leader {
 		s.EpochStart = r.lead.epochStart
+	}
+	return s
+}
+
+// observed returns the state for an event. The driver may add to it, for example a digest. A variable that events lack
+// goes into More, under its name in the specification.
+func (r *Replica) observed() event.State {
+	s := event.State{
+		Has: event.HasRole | event.HasEpoch | event.HasLeader | event.HasVoted | event.HasHighWatermark |
+			event.HasLogStart | event.HasLogEnd | event.HasLastEpoch | event.HasFlushed,
+		Role:          r.role.String(),
+		Epoch:         int32(r.epoch),
+		Leader:        int32(r.leader),
+		Voted:         int32(r.voted.ID),
+		HighWatermark: int64(r.hw),
+		LogStart:      int64(r.log.start),
+		LogEnd:        int64(r.log.end),
+		LastEpoch:     int32(r.log.lastEpoch()),
+		Flushed:       int64(r.log.flushed),
+	}
+	if id := r.log.latest(); id != NoSnapshot {
+		s.Has |= event.HasSnapshot
+		s.Snapshot = id.event()
+	}
+	if r.hasFloor() {
+		s.Has |= event.HasFloor
+		s.Floor = r.floor.event()
+	}
+	if r.received {
+		s.Has |= event.HasFetching
+		s.Fetching = event.Fetching{Snapshot: r.receiving.id.event(), Position: r.receiving.position}
 	}
 	return s
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// This file sends requests and dispatches those that arrive. responses.go handles the outcome of a request.
+// This file sends requests, and has what the handlers of requests share. responses.go handles the outcome of a request.
 //
 // A replica never queues a request. At the end of each step, sendRequests sends whatever its role still needs to each peer
 // that is ready. So a request that fails is simply sent again, after a backoff.
@@ -170,22 +170,6 @@ func (r *Replica) namedLeader(to ReplicaID) ReplicaID {
 		return NoReplica
 	}
 	return r.leader
-}
-
-// handleRequest takes the action for a request. Each responds at once, except that a fetch may be parked.
-func (r *Replica) handleRequest(in *Input) {
-	switch in.Message.Kind {
-	case Vote:
-		r.handleVoteRequest(in)
-	case BeginQuorumEpoch:
-		r.handleBeginQuorumEpochRequest(in)
-	case EndQuorumEpoch:
-		r.handleEndQuorumEpochRequest(in)
-	case Fetch:
-		r.handleFetchRequest(in)
-	case FetchSnapshot:
-		r.handleFetchSnapshotRequest(in)
-	}
 }
 
 // fencedVoterRequest performs the checks common to Vote, BeginQuorumEpoch and EndQuorumEpoch. It does

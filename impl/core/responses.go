@@ -10,15 +10,6 @@ package core
 //   - A response that changes the protocol's state ends an action (done). Any other has no event, and counts as lost.
 //   - No response stops the replica. Kafka exits on several, but here a faulty peer only causes a backoff.
 
-// responseActions has the action that handles each kind of response.
-var responseActions = [...]string{
-	Vote:             actHandleVoteResponse,
-	BeginQuorumEpoch: actHandleBeginQuorumEpochResponse,
-	EndQuorumEpoch:   actHandleEndQuorumEpochResponse,
-	Fetch:            actHandleFetchResponse,
-	FetchSnapshot:    actHandleFetchSnapshotResponse,
-}
-
 // handleResponse matches a response with its request, and passes it on according to its epoch.
 func (r *Replica) handleResponse(in *Input) {
 	p := r.awaited(in)
@@ -97,18 +88,7 @@ func (r *Replica) handleCurrentResponse(in *Input, p, answered *peer) {
 		}
 		return
 	}
-	switch m.Kind {
-	case Vote:
-		r.handleVoteResponse(in, answered, roleChanged)
-	case BeginQuorumEpoch:
-		r.handleBeginQuorumEpochResponse(in, answered)
-	case EndQuorumEpoch:
-		r.handleEndQuorumEpochResponse(in, answered)
-	case Fetch:
-		r.handleFetchResponse(in, answered, roleChanged)
-	case FetchSnapshot:
-		r.handleFetchSnapshotResponse(in, answered)
-	}
+	r.dispatchResponse(in, answered, roleChanged)
 }
 
 // awaited returns the peer whose request the input completes, or nil if that request was abandoned. Responses arrive in
