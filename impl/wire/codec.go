@@ -201,38 +201,6 @@ func (v Versions) has(version int16) bool { return v.OK && version >= v.Min && v
 // version are absent.
 type Negotiated map[API]int16
 
-func apiOf(kind core.MessageKind) API {
-	switch kind {
-	case core.Vote:
-		return Vote
-	case core.BeginQuorumEpoch:
-		return BeginQuorumEpoch
-	case core.EndQuorumEpoch:
-		return EndQuorumEpoch
-	case core.Fetch:
-		return Fetch
-	case core.FetchSnapshot:
-		return FetchSnapshot
-	}
-	return -1
-}
-
-func kindOf(api API) core.MessageKind {
-	switch api {
-	case Vote:
-		return core.Vote
-	case BeginQuorumEpoch:
-		return core.BeginQuorumEpoch
-	case EndQuorumEpoch:
-		return core.EndQuorumEpoch
-	case Fetch:
-		return core.Fetch
-	case FetchSnapshot:
-		return core.FetchSnapshot
-	}
-	return 0
-}
-
 // LearnClusterID sets the cluster id of a node that started without one (KIP-1262). All later requests carry it,
 // including those on existing connections.
 func (c *Codec) LearnClusterID(id string) { c.learned.Store(&id) }

@@ -33,7 +33,7 @@ func FuzzRequest(f *testing.F) {
 		}
 	}
 	for _, m := range requests() {
-		v := c.Supported(apiOf(m.Kind))
+		v := c.Supported(apis[m.Kind])
 		for version := v.Min; version <= v.Max; version++ {
 			if frame, code := c.AppendRequest(nil, Header{Version: version, ClientID: "q"}, &m); code == core.None {
 				f.Add(frame[4:])
@@ -87,7 +87,7 @@ func FuzzRequest(f *testing.F) {
 func fuzzResponse(f *testing.F, api API) {
 	c := testCodec()
 	for _, m := range responses() {
-		if apiOf(m.Kind) == api {
+		if apis[m.Kind] == api {
 			v := c.Supported(api)
 			for version := v.Min; version <= v.Max; version++ {
 				h := Header{API: api, Version: version}

@@ -58,7 +58,7 @@ func TestInvalidRequests(t *testing.T) {
 		c := testCodec()
 		m := test.m
 		test.bad(&m)
-		h := Header{API: apiOf(m.Kind), Version: c.Supported(apiOf(m.Kind)).Max, Correlation: 3}
+		h := Header{API: apis[m.Kind], Version: c.Supported(apis[m.Kind]).Max, Correlation: 3}
 		frame, _ := c.AppendRequest(nil, h, &m)
 		var req Request
 		require.NoError(t, c.ReadRequest(frame[4:], &req))
@@ -87,7 +87,7 @@ func TestInvalidRequests(t *testing.T) {
 		{Kind: core.FetchSnapshot, From: core.NoKey, SnapshotID: core.SnapshotID{End: -1, Epoch: -1}, Position: -1, MaxBytes: -1},
 	} {
 		c := testCodec()
-		frame, _ := c.AppendRequest(nil, Header{Version: c.Supported(apiOf(m.Kind)).Max}, &m)
+		frame, _ := c.AppendRequest(nil, Header{Version: c.Supported(apis[m.Kind]).Max}, &m)
 		var req Request
 		require.NoError(t, c.ReadRequest(frame[4:], &req))
 		require.False(t, req.Invalid, "%+v", m)

@@ -35,24 +35,13 @@ type Request struct {
 // AppendRequest appends the frame of a request. The version in the header must be one of Supported. The
 // error is UnsupportedVersion if that version cannot express a pre-vote.
 func (c *Codec) AppendRequest(dst []byte, h Header, m *core.Message) ([]byte, core.ErrorCode) {
-	h.API = apiOf(m.Kind)
+	h.API = apis[m.Kind]
 	if m.Kind == core.Vote && m.PreVote && h.Version < 2 {
 		return dst, core.UnsupportedVersion
 	}
 	dst, start := beginFrame(dst)
 	dst = tagFetch(appendRequestHeader(dst, h), m)
-	switch m.Kind {
-	case core.Vote:
-		dst = c.appendVoteRequest(dst, h.Version, m)
-	case core.BeginQuorumEpoch:
-		dst = c.appendBeginRequest(dst, h.Version, m)
-	case core.EndQuorumEpoch:
-		dst = c.appendEndRequest(dst, h.Version, m)
-	case core.Fetch:
-		dst = c.appendFetchRequest(dst, h.Version, m)
-	case core.FetchSnapshot:
-		dst = c.appendFetchSnapshotRequest(dst, h.Version, m)
-	}
+	dst = c.appendRequestBody(dst, h.Version, m)
 	return endFrame(dst, start), core.None
 }
 
@@ -144,26 +133,18 @@ func (c *Codec) ReadRequest(frame []byte, req *Request) error {
 	if !supported.has(h.Version) {
 		return malformed("API %d version %d is not served", h.API, h.Version)
 	}
-	m := core.Message{Kind: kindOf(h.API), To: core.NoKey}
+	m := core.Message{Kind: kindOfRequest(h, body), To: core.NoKey}
 	if m.Kind == 0 {
 		return bodyError(h, readExtra(body, req))
 	}
 	if len(frame) > MaxMessage {
 		return malformed("request of API %d has %d bytes, at most %d are allowed", h.API, len(frame), MaxMessage)
 	}
-	switch h.API {
-	case Vote:
-		req.Refused, err = c.readVoteRequest(body, h.Version, req, &m)
-	case BeginQuorumEpoch:
-		req.Refused, err = c.readBeginRequest(body, h.Version, req, &m)
-	case EndQuorumEpoch:
-		req.Refused, err = c.readEndRequest(body, h.Version, req, &m)
-	case Fetch:
-		if err = readFetchTag(frame[10+len(h.ClientID):], &m); err == nil {
-			req.Refused, err = c.readFetchRequest(body, h.Version, req, &m)
-		}
-	case FetchSnapshot:
-		req.Refused, err = c.readFetchSnapshotRequest(body, h.Version, req, &m)
+	if h.API == Fetch {
+		err = readFetchTag(frame[10+len(h.ClientID):], &m)
+	}
+	if err == nil {
+		req.Refused, err = c.readRequestBody(body, h.Version, req, &m)
 	}
 	if err != nil {
 		return bodyError(h, err)

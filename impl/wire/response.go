@@ -9,18 +9,7 @@ import (
 func (c *Codec) AppendResponse(dst []byte, h Header, m *core.Message) []byte {
 	dst, start := beginFrame(dst)
 	dst = appendResponseHeader(dst, h)
-	switch h.API {
-	case Vote:
-		dst = c.appendVoteResponse(dst, h.Version, m)
-	case BeginQuorumEpoch:
-		dst = c.appendBeginResponse(dst, h.Version, m)
-	case EndQuorumEpoch:
-		dst = c.appendEndResponse(dst, h.Version, m)
-	case Fetch:
-		dst = c.appendFetchResponse(tagFetch(dst, m), h.Version, m)
-	case FetchSnapshot:
-		dst = c.appendFetchSnapshotResponse(dst, h.Version, m)
-	}
+	dst = c.appendResponseBody(dst, h, m)
 	return endFrame(dst, start)
 }
 
@@ -76,7 +65,7 @@ type Expect struct {
 
 // ExpectFor returns the Expect for a request.
 func ExpectFor(h Header, m *core.Message) Expect {
-	h.API = apiOf(m.Kind)
+	h.API = apis[m.Kind]
 	e := Expect{Header: h, PreVote: m.PreVote, Read: m.Read}
 	if m.Kind == core.Fetch {
 		e.Offset = m.Offset
@@ -104,22 +93,9 @@ func (c *Codec) ReadResponse(frame []byte, e Expect, m *core.Message) (core.Erro
 	if err != nil {
 		return 0, err
 	}
-	var code core.ErrorCode
-	switch e.API {
-	case Vote:
-		code, err = c.readVoteResponse(body, e.Version, m)
-	case BeginQuorumEpoch:
-		code, err = c.readBeginResponse(body, e.Version, m)
-	case EndQuorumEpoch:
-		code, err = c.readEndResponse(body, e.Version, m)
-	case Fetch:
-		if code, err = c.readFetchResponse(body, e, m); err == nil {
-			err = readFetchTag(frame[4:], m)
-		}
-	case FetchSnapshot:
-		code, err = c.readFetchSnapshotResponse(body, e, m)
-	default:
-		err = malformed("response of API %d", e.API)
+	code, err := c.readResponseBody(body, e, m)
+	if err == nil && e.API == Fetch {
+		err = readFetchTag(frame[4:], m)
 	}
 	if err != nil {
 		return 0, bodyError(e.Header, err)

@@ -438,7 +438,7 @@ var responseVectors = []vector{
 func TestVectors(t *testing.T) {
 	c := testCodec()
 	for _, v := range requestVectors {
-		api := apiOf(v.m.Kind)
+		api := apis[v.m.Kind]
 		supported := c.Supported(api)
 		for version := supported.Min; version <= supported.Max; version++ {
 			name := fmt.Sprintf("%v request %d", v.m.Kind, version)
@@ -456,7 +456,7 @@ func TestVectors(t *testing.T) {
 		}
 	}
 	for _, v := range responseVectors {
-		api := apiOf(v.m.Kind)
+		api := apis[v.m.Kind]
 		supported := c.Supported(api)
 		for version := supported.Min; version <= supported.Max; version++ {
 			name := fmt.Sprintf("%v response %d", v.m.Kind, version)

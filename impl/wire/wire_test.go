@@ -152,7 +152,7 @@ func responses() []core.Message {
 func TestRoundTrip(t *testing.T) {
 	c := testCodec()
 	for _, m := range requests() {
-		v := c.Supported(apiOf(m.Kind))
+		v := c.Supported(apis[m.Kind])
 		for version := v.Min; version <= v.Max; version++ {
 			want := m
 			if version == 0 && m.Kind != core.FetchSnapshot {
@@ -181,9 +181,9 @@ func TestRoundTrip(t *testing.T) {
 	}
 	for _, m := range responses() {
 		m.Response, m.From, m.To = true, core.NoKey, core.NoKey
-		v := c.Supported(apiOf(m.Kind))
+		v := c.Supported(apis[m.Kind])
 		for version := v.Min; version <= v.Max; version++ {
-			e := Expect{Header: Header{API: apiOf(m.Kind), Version: version, Correlation: 12}, PreVote: m.PreVote, Read: m.Read, Offset: m.Offset}
+			e := Expect{Header: Header{API: apis[m.Kind], Version: version, Correlation: 12}, PreVote: m.PreVote, Read: m.Read, Offset: m.Offset}
 			frame := c.AppendResponse(nil, e.Header, &m)
 			inner, err := ReadFrame(bytes.NewReader(frame), e.Limit(), nil)
 			require.NoError(t, err)
@@ -200,7 +200,7 @@ func TestRoundTrip(t *testing.T) {
 func TestResponseEpochs(t *testing.T) {
 	c := testCodec()
 	for _, m := range responses() {
-		e := Expect{Header: Header{API: apiOf(m.Kind), Version: c.Supported(apiOf(m.Kind)).Max}}
+		e := Expect{Header: Header{API: apis[m.Kind], Version: c.Supported(apis[m.Kind]).Max}}
 		for epoch, fine := range map[core.Epoch]bool{core.MaxEpoch: true, math.MaxInt32: false, -1: false} {
 			m.Epoch = epoch
 			var have core.Message
@@ -219,7 +219,7 @@ func TestLeaderOutsideVoterSet(t *testing.T) {
 	c.Known = func(id core.ReplicaID) (Endpoint, bool) { return away, id == 99 }
 	for _, m := range responses() {
 		m.Leader = 99
-		frame := c.AppendResponse(nil, Header{API: apiOf(m.Kind), Version: c.Supported(apiOf(m.Kind)).Max}, &m)
+		frame := c.AppendResponse(nil, Header{API: apis[m.Kind], Version: c.Supported(apis[m.Kind]).Max}, &m)
 		require.Contains(t, string(frame), away.Host, "%v", m.Kind)
 	}
 	m := core.Message{Kind: core.BeginQuorumEpoch, From: core.ReplicaKey{ID: 99}, To: core.ReplicaKey{ID: 1}, Epoch: 5}
@@ -267,7 +267,7 @@ func TestRefusals(t *testing.T) {
 	silent := testCodec()
 	silent.ClusterID = ""
 	for _, m := range requests() {
-		h := Header{API: apiOf(m.Kind), Version: c.Supported(apiOf(m.Kind)).Max, Correlation: 5}
+		h := Header{API: apis[m.Kind], Version: c.Supported(apis[m.Kind]).Max, Correlation: 5}
 		read := func(sender *Codec, m core.Message) core.ErrorCode {
 			frame, code := sender.AppendRequest(nil, h, &m)
 			require.Equal(t, core.None, code)
