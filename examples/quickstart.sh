@@ -1,7 +1,7 @@
 #!/bin/sh
 # Starts three nodes, forces a failover and a snapshot, replaces a disk, and validates their traces.
 # `make demo` builds the programs and runs this script. It takes about half a minute,
-# writes its files to out/demo, and leaves no process running.
+# writes its files to out/demo, and leaves no process running. SETTINGS may hold further lines for each node's configuration.
 set -eu
 cd "$(dirname "$0")/.."
 dir=out/demo
@@ -47,6 +47,7 @@ metadata.log.max.record.bytes.between.snapshots=8000
 metadata.max.retention.bytes=8000
 quorate.trace.file=$dir/traces/node-$i.ndjson
 quorate.trace.key.file=$dir/trace.key
+${SETTINGS:-}
 END
 	$kraftd format -config "$dir/node$i.properties" -cluster-id "$id" -initial-controllers "$voters"
 done

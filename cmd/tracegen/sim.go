@@ -57,6 +57,7 @@ func (s *simulation) register(cmd *cobra.Command) {
 		flags.IntVar(&s.base.Observers, "observers", 0, "number of observers, up to 9, or -1 for none (default: by seed)")
 		flags.IntVar(&s.base.Clients, "clients", 0, "number of clients (default: by seed)")
 		flags.StringVar(&s.preVote, "prevote", "", "use Pre-Vote: on or off (default: by seed)")
+		flags.StringSliceVar(&s.base.KIPs, "kips", nil, "drafts that the replicas enable, such as 1204; in every third seed only half of them do")
 		flags.BoolVar(&s.noSnapshots, "no-snapshots", false, "take no snapshots, so every log starts at 0")
 		flags.BoolVar(&s.base.Members, "members", false, "keep the voter set in the log, and change it (KIP-853)")
 		flags.BoolVar(&s.base.BeginsStatic, "begins-static", false, "with -members: voters are static until a leader upgrades kraft.version")

@@ -209,6 +209,8 @@ type Quorate struct {
 	TraceCalls bool
 	// TraceKeyFile holds the key of a recording's digests (quorate.trace.key.file). It is empty if there is none.
 	TraceKeyFile string
+	// KIPs names the drafts that the node enables (quorate.kips).
+	KIPs []string
 	// UnformattedVoters lets the voters of a static quorum start unformatted; the first leader then generates the
 	// cluster id (quorate.unformatted.voters). This is the second revision of KIP-1262, and is unsafe if disks can
 	// be lost.
@@ -541,6 +543,7 @@ func (r *reader) quorate(c *Config) {
 	}
 	c.Quorate.TraceCalls = r.boolean("quorate.trace.calls")
 	c.Quorate.TraceKeyFile = r.text("quorate.trace.key.file", "")
+	c.Quorate.KIPs = r.list("quorate.kips")
 	c.Quorate.UnformattedVoters = r.boolean("quorate.unformatted.voters")
 	c.Quorate.FormatRelease = r.text("quorate.format.release.version", "")
 	c.Quorate.JoinOnce = r.boolean("quorate.auto.join.once")

@@ -168,6 +168,9 @@ type Config struct {
 	// ReturnReads fails reads with BrokerNotAvailable while the leader's requests reach no majority, so that the caller can
 	// confirm them by a commit. Otherwise they wait.
 	ReturnReads bool
+
+	// KIPs names the drafts that this replica enables, such as "1204". It is for their authors (docs/add-a-kip.md).
+	KIPs []string
 }
 
 // Election is the content of the quorum-state file.

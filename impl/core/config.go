@@ -3,6 +3,7 @@ package core
 import (
 	"errors"
 	"slices"
+	"strconv"
 )
 
 // defaults fills in the settings that are zero. It copies the slices, since a replica adds bootstrap servers.
@@ -35,6 +36,11 @@ func (c *Config) check() error {
 	if c.MaxBatchRecords < 0 || c.MaxBatchBytes < 0 || c.MaxPendingAppends < 0 ||
 		c.MaxFetchBytes < 0 || c.MaxSnapshotBytes < 0 {
 		return errors.New("core: a limit is negative")
+	}
+	for _, kip := range c.KIPs {
+		if !slices.Contains(drafts, kip) {
+			return errors.New("core: this build has no draft of KIP " + strconv.Quote(kip))
+		}
 	}
 	if c.ID < NoReplica {
 		return errors.New("core: the replica id is negative")

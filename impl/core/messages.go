@@ -2,7 +2,10 @@ package core
 
 import "github.com/quorate/quorate/traces/event"
 
-// This file has everything that lists the kinds of messages or their fields.
+// This file has everything that lists the kinds of messages, their fields, or the drafts that add some.
+
+// drafts lists the values that [Config].KIPs may have.
+var drafts = []string{}
 
 // MessageKind is a request type of the protocol.
 type MessageKind uint8

@@ -43,7 +43,7 @@ func (o *options) use(c *config.Config) error {
 			ElectionTimeout: ticks(c.Quorum.ElectionTimeout), FetchTimeout: ticks(c.Quorum.FetchTimeout),
 			ElectionBackoffMax: ticks(c.Quorum.ElectionBackoffMax), RequestTimeout: ticks(c.Quorum.RequestTimeout),
 			RetryBackoff: ticks(c.Quorum.RetryBackoff), AppendLinger: ticks(c.Quorum.AppendLinger),
-			MaxFetchBytes: c.Quorum.FetchBytes, MaxSnapshotBytes: c.Quorum.SnapshotBytes,
+			MaxFetchBytes: c.Quorum.FetchBytes, MaxSnapshotBytes: c.Quorum.SnapshotBytes, KIPs: c.Quorate.KIPs,
 		},
 	}
 	if err := o.readTraceKey("quorate.trace.key.file", c.Quorate.TraceKeyFile); err != nil {

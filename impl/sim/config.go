@@ -64,6 +64,8 @@ type Config struct {
 	GrantPreVoteAfterEnd bool
 	// DoubtsDisk sets the field of the same name in core.Config. It is never randomized.
 	DoubtsDisk bool
+	// KIPs sets the field of the same name in core.Config. If the seed is a multiple of 3, only every other node has them.
+	KIPs []string
 	// Idle is the minimum time for which the cluster idles at the end of the run. It is never randomized.
 	Idle Time
 	// Pipeline makes most replicas pipeline their fetches, and enables leadership transfers. It is never

@@ -83,6 +83,9 @@ func newNode(c *cluster, index int, voters []core.ReplicaKey) *node {
 	cfg.ID, cfg.Directory, cfg.Voters = id, c.cfg.Directory(id), voters
 	cfg.PreVote, cfg.GrantPreVoteAfterEnd = c.knobs.preVote, c.knobs.grantAfterEnd
 	cfg.Trace, cfg.DoubtsDisk = true, c.cfg.DoubtsDisk
+	if c.cfg.Seed%3 != 0 || index%2 == 0 {
+		cfg.KIPs = c.cfg.KIPs
+	}
 	if c.cfg.Pipeline {
 		cfg.FetchWindow = pick(&rng{state: mix(c.cfg.Seed ^ uint64(id)<<24)}, 0, 2, 3, 5, core.MaxFetchWindow, core.MaxFetchWindow)
 	}
