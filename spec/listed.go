@@ -23,7 +23,7 @@ var listing = module.Listing[kraft.Model, kraft.Variant]{
 	About: func(m *kraft.Model) module.Model {
 		orbits, _ := m.Orbits()
 		return module.Model{Name: m.Name, Why: m.Why, Constants: m.Constants(), Deep: m.Deep, Unsafe: m.Unsafe,
-			Topic: string(m.Concern()), Orbits: orbits, Generated: models.Generated(m)}
+			Topic: string(m.Concern()), Orbits: orbits, Generated: models.Generated(m), Draft: m.HasKIP()}
 	},
 	Assumed: []string{"lost-disks"}, Swarm: &swarm,
 	Along: map[string]module.Setting{"epochs": {Name: "stand", Value: "any"}, "crashes": {Name: "merge-flush", Value: "false"}},

@@ -2,6 +2,7 @@ package spec
 
 import (
 	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/spec/kraft/live"
 )
 
@@ -10,7 +11,7 @@ import (
 var swarm = module.Swarm{
 	Base: "single", Models: 240, Behaviours: 8, Depth: 120,
 	Weights: map[string]float64{live.FaultsStop: 0, "Drop": 0.3},
-	Features: [][]string{
+	Features: withKIPs([][]string{
 		{"voters=1", "voters=2", "voters=3", "voters=3", "voters=3", "voters=3", "voters=4", "voters=4", "voters=5", "voters=5"},
 		{"observers=0", "observers=0", "observers=1", "observers=1", "observers=2"},
 		{"epochs=1", "epochs=2", "epochs=3", "epochs=3", "epochs=4", "epochs=4", "epochs=4"},
@@ -46,7 +47,7 @@ var swarm = module.Swarm{
 			"start=new-disk records=2 removes=1 lost-disks=1", "start=stale-responses records=2 reads=3 late=3 in-flight=4",
 			"start=refilled records=2 lost-records=2 late=3 in-flight=3",
 		},
-	},
+	}),
 	Small: []module.Derived{
 		settling("pre-vote=all epochs=1 stand=A records=1 snapshots=1 merge-flush=true"),   // a timer fires during a transfer
 		settling("voters=2 observers=1 stand=A/C adds=1 crashes=1 omits-leader=true"),      // a new voter loses the record of its addition
@@ -58,4 +59,16 @@ var swarm = module.Swarm{
 // settling returns a small formed quorum whose progress is checked in every state.
 func settling(set string) module.Derived {
 	return module.Derived{Base: "truncation", Set: set + " formed=true immediate=all settles=true"}
+}
+
+// withKIPs adds a feature for each budget and each switch that a KIP declares.
+func withKIPs(features [][]string) [][]string {
+	budgets, switches := kraft.ConstantsOfKIPs()
+	for _, name := range budgets {
+		features = append(features, []string{name + "=0", name + "=2"})
+	}
+	for _, name := range switches {
+		features = append(features, []string{name + "=none", name + "=all", name + "=A"})
+	}
+	return features
 }

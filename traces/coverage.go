@@ -103,5 +103,9 @@ func (s *Stats) Coverage() []string {
 	if len(s.Omitted) > 0 {
 		lines = append(lines, "not compared where the events omit them: "+strings.Join(s.Omitted, ", "))
 	}
-	return append(lines, s.partialLines()...)
+	lines = append(lines, s.partialLines()...)
+	if len(s.NeedBeginning) > 0 {
+		lines = append(lines, "not checked after a gap or a late start of recording: "+strings.Join(s.NeedBeginning, ", "))
+	}
+	return append(lines, "unrecorded, and checked only by their effects: "+strings.Join(s.Unrecorded, ", "))
 }

@@ -59,7 +59,7 @@ func Degrade(run *Run, events map[int32][]event.Event, without []string, nodes [
 			}
 			e.State.Has &^= hidden
 			if e.State.Has == 0 {
-				e.State = event.State{}
+				e.State = event.State{More: e.State.More}
 			}
 			if slices.Contains(unsaid.Fields, UnloggedLog) {
 				e.Log = nil
@@ -71,7 +71,7 @@ func Degrade(run *Run, events map[int32][]event.Event, without []string, nodes [
 			if first {
 				inc, seq = e.Inc, 0
 			}
-			silent := names && list[i].Action != "" && e.Action == "" && e.Recv == nil && len(e.Send) == 0 && e.State.Has == 0 && e.Log == nil && e.Durable == nil
+			silent := names && list[i].Action != "" && e.Action == "" && e.Recv == nil && len(e.Send) == 0 && e.State.IsEmpty() && e.Log == nil && e.Durable == nil
 			if silent && first {
 				e.Action, silent = list[i].Action, false // a restart is always known
 			}

@@ -53,9 +53,13 @@ func TestActionNames(t *testing.T) {
 	}
 	var specified []string
 	for a := range kraft.RecordedActions {
-		if !slices.Contains(withoutEvents, a.String()) {
+		if !slices.Contains(withoutEvents, a.String()) && !a.OfKIP() {
 			specified = append(specified, a.String())
 		}
 	}
+	recorded = slices.DeleteFunc(recorded, func(name string) bool { // a KIP may be specified before it is implemented
+		a, ok := kraft.ActionNamed(name)
+		return ok && a.OfKIP()
+	})
 	assert.ElementsMatch(t, specified, recorded)
 }

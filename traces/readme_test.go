@@ -46,7 +46,7 @@ func actionRows(t *testing.T) (rows string) {
 		}
 	}
 	for a := range kraft.RecordedActions {
-		if slices.Contains(withoutEvents, a.String()) {
+		if slices.Contains(withoutEvents, a.String()) || a.OfKIP() {
 			continue
 		}
 		require.NotEmpty(t, described[a.String()], a)
@@ -69,7 +69,7 @@ func TestReadmeListsTheActions(t *testing.T) {
 		require.NoError(t, os.WriteFile("README.md", []byte(before+header+actionRows(t)+"\n"+after), 0o644))
 		return
 	}
-	require.Equal(t, actionRows(t), rows+"\n", "run: go test ./traces -run ReadmeLists -update-readme")
+	require.Equal(t, actionRows(t), rows+"\n", "run make protocol")
 }
 
 // exampleFiles returns the complete trace of the README, by file name.
@@ -100,7 +100,9 @@ func TestReadmeExample(t *testing.T) {
 	require.Nil(t, res.Rejection)
 	assert.Equal(t, 2, res.Stats.Crashes)
 	assert.Contains(t, res.Stats.Reached, "ClientRecordCommitted")
-	assert.Contains(t, readme(t), "example: "+strings.Join(res.Stats.Coverage(), "\n  "))
+	lines := res.Stats.Coverage()
+	lines[len(lines)-1], _, _ = strings.Cut(lines[len(lines)-1], ", life") // the README shortens the unrecorded variables
+	assert.Contains(t, readme(t), "example: "+strings.Join(lines, "\n  "))
 }
 
 func TestRejectionCitesOnlyTheTrace(t *testing.T) {

@@ -185,6 +185,7 @@ func (v *validator) streamResult(engine *stream.Engine, f *stream.Failure, omitt
 		s.Stream.Gaps = append(s.Stream.Gaps, n.Gaps()...)
 		s.Stream.Unclosed += n.Unclosed
 	}
+	v.noteUnknown(res)
 	switch gaps := s.Stream.Gaps; {
 	case f != nil:
 	case len(omitted) > 0 && omitted[0].Unread:

@@ -23,6 +23,10 @@ type Stats struct {
 	Committed int64 `json:"committed,omitempty"`
 	// Omitted lists the fields that the run declares to be missing from its events.
 	Omitted []string `json:"omitted,omitempty"`
+	// Unrecorded lists the variables of the specification that no event has. Only their effects are compared.
+	Unrecorded []string `json:"unrecorded,omitempty"`
+	// NeedBeginning lists the properties that were not checked where a recording lacks the beginning of the run.
+	NeedBeginning []string `json:"need_beginning,omitempty"`
 	// Events is the number of events taken. Total is the number in the run, if some were not taken and the rest is
 	// readable.
 	Events       int64          `json:"events"`
@@ -78,7 +82,7 @@ func (v *validator) summary() Stats {
 	s := Stats{
 		Nodes: v.members.IDs, Events: c.Events, Actions: map[string]int{}, Crashes: c.Crashes, Sent: c.Sent, Received: c.Received,
 		Worlds: c.MaxWorlds, Cuts: c.Checked, Tolerated: v.step.Tolerated, Lost: c.Lost, Copies: c.Copies, Undecided: c.Undecided, Hidden: map[string]int{},
-		Reached: []string{}, NotReached: []string{}, NotTaken: []string{},
+		Reached: []string{}, NotReached: []string{}, NotTaken: []string{}, Unrecorded: kraft.UnrecordedVariables,
 	}
 	v.addPartialStats(&s)
 	v.addCoverage(&s)

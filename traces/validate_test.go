@@ -71,7 +71,7 @@ func TestGenerated(t *testing.T) {
 	}
 	t.Logf("actions taken: %v; reached: %d properties", taken, len(reached))
 	for a := range kraft.RecordedActions {
-		if a != kraft.ActionLoseDisk && a != kraft.ActionLoseRecords && a != kraft.ActionAbandonSnapshot { // the generator never loses a disk
+		if a != kraft.ActionLoseDisk && a != kraft.ActionLoseRecords && a != kraft.ActionAbandonSnapshot && !a.OfKIP() { // the generator never loses a disk
 			require.NotZero(t, taken[a.String()], "no walk takes %v", a)
 		}
 	}

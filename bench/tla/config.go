@@ -2,16 +2,20 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// inTLA reports whether the TLA+ version has a property. It has all but the reachability properties and
-// SnapshotWhole, because a snapshot in the TLA+ version consists only of its name.
+// inTLA reports whether the TLA+ version has a property. It is frozen at those up to HighWatermarkExposed. Of these it lacks the
+// reachability properties and SnapshotWhole, because a snapshot in the TLA+ version consists only of its name.
 func inTLA(p checker.Property) bool {
-	return p.Kind != checker.Sometimes && p.Name != "SnapshotWhole"
+	number := func(name string) int {
+		return slices.IndexFunc(kraft.AllProperties, func(q checker.Property) bool { return q.Name == name })
+	}
+	return p.Kind != checker.Sometimes && p.Name != "SnapshotWhole" && number(p.Name) <= number("HighWatermarkExposed")
 }
 
 // stateful lists properties that we check on steps and that the TLA+ version can check on states.

@@ -69,7 +69,7 @@ func main() {
 	mutated := flag.String("mutations", "", "comma-separated mutations to compare, or - for none (default: all mutations in the TLA+ version)")
 	save := flag.Bool("record", false, "save TLC's results in "+recordFile+" if they match quorate's; -models and -mutations then default to the saved ones")
 	dir := flag.String("spec", "docs/tla", "directory that contains the TLA+ modules")
-	write := flag.Bool("write", false, "regenerate Models.tla and exit")
+	write := flag.Bool("write", false, "write the current constants of its models to Models.tla, and exit")
 	flag.StringVar(&c.tlc.Java, "java", "java", "java executable")
 	flag.StringVar(&c.tlc.Heap, "heap", "4g", "maximum Java heap size for TLC")
 	flag.IntVar(&c.tlc.Workers, "workers", 1, "number of workers for TLC and quorate; mutations always use one worker")
@@ -80,8 +80,13 @@ func main() {
 	if flag.NArg() > 0 {
 		usage("unexpected argument %q", flag.Arg(0))
 	}
+	defined, err := os.ReadFile(filepath.Join(*dir, "Models.tla"))
+	if err != nil {
+		usage("%v", err)
+	}
+	frozen := frozenModels(string(defined))
 	if *write {
-		if err := os.WriteFile(filepath.Join(*dir, "Models.tla"), []byte(modelsModule()), 0o644); err != nil {
+		if err := os.WriteFile(filepath.Join(*dir, "Models.tla"), []byte(modelsModule(frozen)), 0o644); err != nil {
 			usage("%v", err)
 		}
 		return
@@ -95,7 +100,6 @@ func main() {
 			"See docs/tla/README.md for where to download it.")
 		return
 	}
-	var err error
 	if c.tlc.Jar, err = filepath.Abs(*jar); err == nil {
 		_, err = os.Stat(c.tlc.Jar)
 	}
@@ -119,7 +123,7 @@ func main() {
 		*models = cmp.Or(*models, strings.Join(slices.Sorted(maps.Keys(last.Models)), ","))
 		*mutated = cmp.Or(*mutated, strings.Join(slices.Sorted(maps.Keys(last.Mutations)), ","))
 	}
-	if err := c.models(modelNames(*models)); err != nil {
+	if err := c.models(modelNames(*models, frozen)); err != nil {
 		usage("%v", err)
 	}
 	if err := c.mutations(list(cmp.Or(*mutated, strings.Join(mutations, ",")))); err != nil {
@@ -149,14 +153,13 @@ func list(s string) []string {
 	return strings.Split(s, ",")
 }
 
-func modelNames(s string) []string {
+func modelNames(s string, frozen []*kraft.Model) []string {
 	if s != "" {
 		return list(s)
 	}
 	var names []string
-	for i := range models.Models {
-		m := &models.Models[i]
-		if pin, ok := m.Pin(); ok && pin.Distinct <= small && m.Unsafe == "" && unsupportedFeature(m) == "" {
+	for _, m := range frozen {
+		if pin, ok := m.Pin(); ok && pin.Distinct <= small && m.Unsafe == "" {
 			names = append(names, m.Name)
 		}
 	}

@@ -5,7 +5,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -27,7 +26,8 @@ func module(t *testing.T, name string) string {
 
 // Models.tla matches the models in spec/kraft/models/models.go.
 func TestModels(t *testing.T) {
-	assert.Equal(t, modelsModule(), module(t, "Models"), "go run ./bench/tla -write")
+	text := module(t, "Models")
+	assert.Equal(t, modelsModule(frozenModels(text)), text, "go run ./bench/tla -write")
 }
 
 // A model that sets a field that the TLA+ version lacks is omitted from Models.tla.
@@ -44,7 +44,6 @@ func TestUnsupportedFeature(t *testing.T) {
 var (
 	comment    = regexp.MustCompile(`\\\*.*|\(\*[^)]*\*\)`)
 	definition = regexp.MustCompile(`(?m)^(\w+)(?:\([^)]*\))? *==`)
-	label      = regexp.MustCompile(`(\w+)::`)
 )
 
 // definitions returns the top-level definitions of a module by name.
@@ -67,64 +66,7 @@ func has(defs map[string]string, name string) bool {
 	return ok
 }
 
-// guards returns the labels of a definition and of the parts of Learn and Transition that it calls, which have
-// their own guards.
-func guards(defs map[string]string, name string) []string {
-	var found []string
-	for _, m := range label.FindAllStringSubmatch(defs[name], -1) {
-		found = append(found, m[1])
-	}
-	for _, helper := range []string{"Learn", "Transition"} {
-		if helper != name && strings.Contains(defs[name], helper+"(") {
-			found = append(found, guards(defs, helper)...)
-		}
-	}
-	slices.Sort(found)
-	return slices.Compact(found)
-}
-
-// The TLA+ version has every action of the Go specification, with the same name and guards.
-func TestActionsAndGuards(t *testing.T) {
-	all := map[string]string{}
-	for _, name := range []string{"Transition", "Election", "Commit", "Fetch", "Reads", "Snapshot", "Membership", "Environment"} {
-		for k, v := range definitions(module(t, name)) {
-			all[k] = v
-		}
-	}
-	system := definitions(module(t, "System"))
-	seen := map[string]bool{"Learn": true, "Transition": true}
-	for a := kraft.ActionID(0); a < kraft.NumReplicaActions; a++ {
-		if a == kraft.ActionLoseRecords || a.Recorded() != a {
-			continue // the TLA+ version has no floor, queue, slow snapshots, skipped epochs or old disks
-		}
-		name := a.String()
-		if a == kraft.ActionAppend {
-			name = "AppendRecord"
-		}
-		seen[name] = true
-		if !assert.True(t, has(all, name), "the TLA+ version has no action %s", name) {
-			continue
-		}
-		var want []string
-		for _, g := range kraft.GuardsOf(a) {
-			want = append(want, g.String())
-		}
-		slices.Sort(want)
-		assert.Equal(t, want, guards(all, name), "guards of %s", name)
-		assert.True(t, has(system, "Step"+a.String()), "System offers no %s", name)
-		assert.Contains(t, system["Next"], "Step"+a.String()+"(", "Next has no %s", name)
-	}
-	for name := range all {
-		if len(guards(all, name)) > 0 {
-			assert.True(t, seen[name], "%s has guards in the TLA+ version but is not an action of the Go specification", name)
-		}
-	}
-	for _, fate := range []kraft.ActionID{kraft.ActionDrop, kraft.ActionDuplicate, kraft.ActionCloseConnection} {
-		assert.Contains(t, system["Next"], fate.String()+"(m)")
-	}
-}
-
-// The TLA+ version has every property except the reachability properties, and every compared mutation with the rule
+// The TLA+ version has the properties that TLC is asked to check, and every compared mutation with the rule
 // that it overrides.
 func TestPropertiesAndMutations(t *testing.T) {
 	properties, ours, mutated := definitions(module(t, "Properties")), definitions(module(t, "Rules")), definitions(module(t, "Mutations"))

@@ -44,8 +44,18 @@ func contains(list []string, name string) bool {
 	return false
 }
 
-// modelsModule returns the text of Models.tla, generated from the table in spec/kraft/models/models.go.
-func modelsModule() string {
+// frozenModels returns the models that the text of Models.tla defines. The TLA+ version gets no others.
+func frozenModels(text string) (list []*kraft.Model) {
+	for i := range models.Models {
+		if m := &models.Models[i]; strings.Contains(text, fmt.Sprintf("Model = %q ->", m.Name)) && unsupportedFeature(m) == "" {
+			list = append(list, m)
+		}
+	}
+	return list
+}
+
+// modelsModule returns the text of Models.tla, with the current constants of some models.
+func modelsModule(list []*kraft.Model) string {
 	var b strings.Builder
 	b.WriteString(`------------------------------- MODULE Models -------------------------------
 (* The models of spec/kraft/models/models.go. Written by ` + "`go run ./bench/tla -write`" + `; a test    *)
@@ -55,14 +65,7 @@ EXTENDS Integers, Sequences, FiniteSets
 CONSTANT Model \* the name of the model to check
 
 `)
-	defined := map[string]bool{}
-	for i := range models.Models {
-		m := &models.Models[i]
-		if f := unsupportedFeature(m); f != "" {
-			fmt.Fprintf(&b, "\\* %s is omitted: the TLA+ version does not support %s.\n\n", m.Name, f)
-			continue
-		}
-		defined[m.Name] = true
+	for _, m := range list {
 		fmt.Fprintf(&b, "\\* %s.\n%s ==\n    [", m.Why, operator(m.Name))
 		for k, f := range fields {
 			if k > 0 {
@@ -74,15 +77,11 @@ CONSTANT Model \* the name of the model to check
 		b.WriteString("]\n\n")
 	}
 	b.WriteString("M == CASE ")
-	first := true
-	for i := range models.Models {
-		if m := &models.Models[i]; defined[m.Name] {
-			if !first {
-				b.WriteString("       [] ")
-			}
-			first = false
-			fmt.Fprintf(&b, "Model = %q -> %s\n", m.Name, operator(m.Name))
+	for i, m := range list {
+		if i > 0 {
+			b.WriteString("       [] ")
 		}
+		fmt.Fprintf(&b, "Model = %q -> %s\n", m.Name, operator(m.Name))
 	}
 	b.WriteString(`
 Voters   == 1..M.voters
@@ -142,8 +141,8 @@ func value(v any) string {
 		return "<<" + strings.Join(sets, ", ") + ">>"
 	case kraft.KindSet:
 		var kinds []string
-		for _, k := range []kraft.Kind{kraft.Vote, kraft.BeginQuorumEpoch, kraft.EndQuorumEpoch, kraft.Fetch, kraft.FetchSnapshot} {
-			if kraft.Kinds(k)&v != 0 {
+		for _, k := range kraft.APIs {
+			if kraft.Kinds(k)&v != 0 && k <= kraft.FetchSnapshot {
 				kinds = append(kinds, fmt.Sprintf("%q", k.String()))
 			}
 		}

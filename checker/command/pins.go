@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"fmt"
 	"go/format"
 	"io"
@@ -11,7 +12,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/spf13/cobra"
+
 	"github.com/quorate/quorate/checker/gate"
+	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/checker/report"
 )
 
@@ -20,6 +24,27 @@ import (
 // canUpdate reports whether each pin is in a Go file that the module names.
 func canUpdate(moved []gate.MovedPin) bool {
 	return !slices.ContainsFunc(moved, func(pin gate.MovedPin) bool { return filepath.Ext(pin.File) != ".go" })
+}
+
+// pinNew explores only the default models that are drafts or lack a pin, and pins them if their properties hold.
+func (p *Program) pinNew(cmd *cobra.Command, f *runFlags) error {
+	g := &gate.Gate{Out: cmd.OutOrStdout(), Options: f.options(cmd)}
+	for _, m := range p.Modules {
+		part := *m
+		part.Partial = true
+		part.Models = slices.DeleteFunc(slices.Clone(m.Models), func(x module.Model) bool { return x.Deep || x.Distinct > 0 && !x.Draft })
+		if len(part.Models) == 0 || m.Pinned == "" {
+			continue
+		}
+		if err := g.Models(&part, "New models of "+m.Name, ""); err != nil {
+			return err
+		}
+	}
+	if g.OnlyMoved() {
+		return updatePins(g.Out, g.Moved)
+	}
+	verdict := g.Verdict()
+	return cmp.Or(g.Counterexamples(p.Name), verdict.Err())
 }
 
 // updatePins rewrites the moved pins. It writes no file unless it has found a place for each.

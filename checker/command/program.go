@@ -37,6 +37,8 @@ type Program struct {
 	More   func() []*cobra.Command
 	// Suite implements check without a model. If nil, check verifies the catalogue of every module.
 	Suite func(*gate.Gate) error
+	// Audit, if not nil, adds to the check of each module that -module names.
+	Audit func(*gate.Gate, *module.Module) error
 	// Nearby, if set, is the command that mutation-tests the changed lines of the modules.
 	Nearby string
 }

@@ -52,6 +52,8 @@ type Gate struct {
 	explored int
 	// blocked is set if an expected action or goal is never reached. New counts must then not be pinned.
 	blocked bool
+	// failed is set by [Gate.Fail].
+	failed bool
 	// summary lists the failures. covered is the number of failures in Wrong that summary includes.
 	summary []string
 	covered int
@@ -177,7 +179,7 @@ func (g *Gate) addToSummary(before int, what string, names []string) {
 // OnlyChanged reports whether counts differ from the pins although no property is violated and every goal is
 // reached.
 func (g *Gate) OnlyChanged() bool {
-	return g.changed && len(g.violations) == 0 && !g.Cut && !g.blocked && g.refused == ""
+	return g.changed && len(g.violations) == 0 && !g.Cut && !g.blocked && !g.failed && g.refused == ""
 }
 
 // violation is a model that violates properties, with the command that shows the counterexample.
@@ -207,14 +209,18 @@ func (g *Gate) Counterexamples(program string) error {
 // Models explores each model of a module and compares it with its pin. Every action must be taken, and every
 // sometimes property reached, in some model. The last line includes note.
 func (g *Gate) Models(m *module.Module, title, note string) error {
-	pinned := slices.ContainsFunc(m.Models, func(x module.Model) bool { return x.Distinct > 0 })
+	listed := m.Models
+	if len(listed) > 0 && listed[0].Module() != nil { // m may have only those without a pin
+		listed = listed[0].Module().Models
+	}
+	pinned := slices.ContainsFunc(listed, func(x module.Model) bool { return x.Distinct > 0 })
 	mark := func(res *checker.Result, got, want uint64) string {
 		if !pinned { // the module pins no model, so a missing pin is not an error
 			return Count(got)
 		}
 		return g.Mark(res, got, want)
 	}
-	budgets := slices.ContainsFunc(m.Models, func(x module.Model) bool { return x.Projected > 0 })
+	budgets := slices.ContainsFunc(listed, func(x module.Model) bool { return x.Projected > 0 })
 	fmt.Fprintf(g.Out, "%s\n\n", title)
 	tw := report.NewColumns(g.Out)
 	projected := func(text string) string { // only modules with budgets have this column

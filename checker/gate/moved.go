@@ -2,6 +2,7 @@ package gate
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/checker"
@@ -15,6 +16,8 @@ type MovedPin struct {
 	File, Model string
 	// Counts has the values by the names of the pin's fields. A pin that is a single number has the name "".
 	Counts map[string]uint64
+	// IsNew is set if the model has no pin yet, or is a draft.
+	IsNew bool
 }
 
 // noteMoved adds a model to Moved if a complete run differs from its pin.
@@ -27,7 +30,7 @@ func (g *Gate) noteMoved(m *module.Module, model *module.Model, res *checker.Res
 		got.Projected, counts["Projected"] = res.Projected, res.Projected
 	}
 	if got != model.Pin && res.LimitedBy == "" {
-		g.Moved = append(g.Moved, MovedPin{File: m.Pinned, Model: model.Name, Counts: counts})
+		g.Moved = append(g.Moved, MovedPin{File: m.Pinned, Model: model.Name, Counts: counts, IsNew: model.Distinct == 0 || model.Draft})
 	}
 }
 
@@ -36,6 +39,17 @@ func (g *Gate) noteMoved(m *module.Module, model *module.Model, res *checker.Res
 func (g *Gate) Outdated(advice string) {
 	g.Wrong, g.covered, g.movedFailures = g.Wrong+1, g.covered+1, g.movedFailures+1
 	g.byHand = append(g.byHand, advice)
+}
+
+// Fail counts a failure, which the verdict describes with a finding.
+func (g *Gate) Fail(finding string) {
+	g.Wrong, g.covered, g.failed = g.Wrong+1, g.covered+1, true
+	g.summary = append(g.summary, "  "+finding+"\n")
+}
+
+// OnlyNewPins reports whether all moved pins are those of new models or of drafts.
+func (g *Gate) OnlyNewPins() bool {
+	return !slices.ContainsFunc(g.Moved, func(pin MovedPin) bool { return !pin.IsNew })
 }
 
 // WriteOutdated writes that advice, and reports whether there is any.
@@ -53,6 +67,11 @@ func (g *Gate) OnlyMoved() bool { return g.OnlyChanged() && g.Wrong == g.movedFa
 // writeMoved writes the verdict for that case.
 func (g *Gate) writeMoved() {
 	fmt.Fprintf(g.Out, "\nNo model violates a property unexpectedly: the change is safe in %s.\n", report.Plural(g.explored, "model"))
+	if g.OnlyNewPins() {
+		fmt.Fprintf(g.Out, "The earlier models are unchanged. The counts of %s are not pinned yet.\n", report.Plural(len(g.Moved), "new model"))
+		g.WriteOutdated()
+		return
+	}
 	fmt.Fprintf(g.Out, "It has altered their reachable states, so %s moved. If you did not intend to change\n", report.Plural(len(g.Moved), "pin"))
 	fmt.Fprintln(g.Out, "the behaviour, that is a mistake. Otherwise pin the new counts.")
 	g.WriteOutdated()

@@ -168,7 +168,7 @@ type verdictTable struct {
 
 // replicaTable has the standing models, and a model by sets only if it is the named one.
 func replicaTable(only string) *verdictTable {
-	t := &verdictTable{heading: "property", properties: kraft.AllProperties, omitted: "LinearizableRead"}
+	t := &verdictTable{heading: "property", properties: kraft.WithoutKIPs(), omitted: "LinearizableRead"}
 	for _, m := range standingModels() {
 		t.models = append(t.models, m.Name)
 	}

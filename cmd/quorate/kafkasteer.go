@@ -191,7 +191,7 @@ func (b *behaviour) search(witness, predicate string, opt checker.Options) (err 
 func allBehaviours(opt checker.Options) (list []behaviour, err error) {
 	for i := range models.Mutations {
 		mutation := &models.Mutations[i]
-		if mutation.Steps == 0 {
+		if mutation.Steps == 0 || models.IsOfKIP(mutation) {
 			continue
 		}
 		b := behaviour{name: mutation.ID, variant: kraft.Variant{Mutation: mutation}}
@@ -205,7 +205,7 @@ func allBehaviours(opt checker.Options) (list []behaviour, err error) {
 	}
 	var goals []string
 	for _, p := range kraft.AllProperties {
-		if p.Kind == contract.Sometimes && p.Name != "AnswerPipelined" { // Kafka does not pipeline fetches
+		if p.Kind == contract.Sometimes && p.Name != "AnswerPipelined" && !kraft.IsOfKIP(p.Name) { // Kafka does not pipeline fetches
 			goals = append(goals, p.Name)
 		}
 	}
@@ -252,7 +252,7 @@ func standingModels() (list []*kraft.Model) {
 		m := &models.Models[i]
 		catches := slices.ContainsFunc(models.Mutations, func(mu kraft.Mutation) bool { return mu.Model == m.Name })
 		isStanding := !m.Deep || catches || models.Generated(m) || slices.Contains(deepWithVoterChanges, m.Name)
-		if isStanding && m.Unsafe == "" && !m.Pipeline && !m.OverlapReads && !m.Sets {
+		if isStanding && m.Unsafe == "" && !m.Pipeline && !m.OverlapReads && !m.Sets && !m.HasKIP() {
 			list = append(list, m)
 		}
 	}

@@ -95,8 +95,6 @@ Model_leader_restart ==
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
      formed |-> FALSE, beginsStatic |-> FALSE]
 
-\* skip-epochs is omitted: the TLA+ version does not support SkipsEpochs.
-
 \* KAFKA-10661 and votes over a restart.
 Model_vote_restart ==
     [voters |-> 3, observers |-> 0, preVote |-> {}, epochs |-> 1, stand |-> <<{1, 3}>>,
@@ -114,10 +112,6 @@ Model_flush ==
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
      formed |-> FALSE, beginsStatic |-> FALSE]
-
-\* slow-flush is omitted: the TLA+ version does not support SlowFlush.
-
-\* queue is omitted: the TLA+ version does not support Queue.
 
 \* KAFKA-13141: a follower with records that its leader never had.
 Model_divergence ==
@@ -389,10 +383,6 @@ Model_lost_disk ==
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
      formed |-> FALSE, beginsStatic |-> FALSE]
 
-\* plain is omitted: the TLA+ version does not support AnyInFlight.
-
-\* plain-crash is omitted: the TLA+ version does not support AnyInFlight.
-
 \* a third voter joins two, from empty disks: the first leader writes the set, and a candidate may be unknown to those who vote for it.
 Model_add_voter ==
     [voters |-> 2, observers |-> 1, preVote |-> {}, epochs |-> 3, stand |-> <<{1, 2}, {1, 3}, {1, 3}>>,
@@ -464,12 +454,6 @@ Model_update_voter ==
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 1, removes |-> 0, updates |-> 1, changing |-> {},
      formed |-> TRUE, beginsStatic |-> FALSE]
-
-\* new-directory is omitted: the TLA+ version does not support directory ids.
-
-\* replace-disk is omitted: the TLA+ version does not support Rejoins.
-
-\* old-disk is omitted: the TLA+ version does not support OldDisks.
 
 \* a voter joins and one leaves, with single messages, two in flight.
 Model_voters_messages ==
@@ -543,8 +527,6 @@ Model_removed_leader_reads ==
      parts |-> 0, adds |-> 0, removes |-> 1, updates |-> 0, changing |-> {},
      formed |-> TRUE, beginsStatic |-> FALSE]
 
-\* leaves-epoch is omitted: the TLA+ version does not support SkipsEpochs.
-
 \* a static quorum of one, and two replicas beside it that stay observers, however often they start.
 Model_one_voter ==
     [voters |-> 1, observers |-> 2, preVote |-> {}, epochs |-> 2, stand |-> <<{1}, {2}>>,
@@ -607,14 +589,6 @@ Model_to_dynamic_deep ==
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 1, updates |-> 0, changing |-> {3},
      formed |-> TRUE, beginsStatic |-> TRUE]
-
-\* to-dynamic-lost-disk is omitted: the TLA+ version does not support directory ids.
-
-\* pipeline is omitted: the TLA+ version does not support Pipeline.
-
-\* pipeline-epochs is omitted: the TLA+ version does not support Pipeline.
-
-\* pipeline-snapshot is omitted: the TLA+ version does not support Pipeline.
 
 \* conditions of which no other model has each two together.
 Model_voters_1_with_pre_vote_A ==
@@ -1084,68 +1058,6 @@ Model_pre_vote_all_with_epochs_3 ==
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
      formed |-> TRUE, beginsStatic |-> FALSE]
 
-\* from-diverged is omitted: the TLA+ version does not support Start.
-
-\* from-diverged-crash is omitted: the TLA+ version does not support Start.
-
-\* from-diverged-twice is omitted: the TLA+ version does not support Start.
-
-\* from-uncommitted-add is omitted: the TLA+ version does not support Start.
-
-\* from-uncommitted-remove is omitted: the TLA+ version does not support Start.
-
-\* from-uncommitted-remove-four is omitted: the TLA+ version does not support Start.
-
-\* from-uncommitted-remove-crash is omitted: the TLA+ version does not support Start.
-
-\* from-trimmed is omitted: the TLA+ version does not support Start.
-
-\* from-transfer is omitted: the TLA+ version does not support Start.
-
-\* from-stale-responses is omitted: the TLA+ version does not support Start.
-
-\* slow-snapshot is omitted: the TLA+ version does not support Start.
-
-\* settle-diverged is omitted: the TLA+ version does not support Start.
-
-\* settle-diverged-twice is omitted: the TLA+ version does not support Start.
-
-\* settle-uncommitted-add is omitted: the TLA+ version does not support Start.
-
-\* settle-uncommitted-remove is omitted: the TLA+ version does not support Start.
-
-\* settle-transfer is omitted: the TLA+ version does not support Start.
-
-\* settle-snapshot-gone is omitted: the TLA+ version does not support Start.
-
-\* settle-new-disk is omitted: the TLA+ version does not support Rejoins.
-
-\* settle-missed-removal is omitted: the TLA+ version does not support Start.
-
-\* settle-observer-ahead is omitted: the TLA+ version does not support AsksOthers.
-
-\* settle-stale-responses is omitted: the TLA+ version does not support Start.
-
-\* exempt-minority is omitted: the TLA+ version does not support Settles.
-
-\* exempt-uncommitted-voters is omitted: the TLA+ version does not support Settles.
-
-\* exempt-former-voters is omitted: the TLA+ version does not support Start.
-
-\* exempt-lost-disk is omitted: the TLA+ version does not support Settles.
-
-\* exempt-floor is omitted: the TLA+ version does not support Losses.
-
-\* exempt-newer-non-voter is omitted: the TLA+ version does not support Start.
-
-\* exempt-unknown-high-watermark is omitted: the TLA+ version does not support Unexcused.
-
-\* exempt-lost-acknowledgement is omitted: the TLA+ version does not support Start.
-
-\* reads-overlap is omitted: the TLA+ version does not support OverlapReads.
-
-\* reads-overlap-commit is omitted: the TLA+ version does not support OverlapReads.
-
 \* Kafka 4's settings: a client's record, a crash and a failover, while the leader may leave the voters.
 Model_kafka4 ==
     [voters |-> 3, observers |-> 0, preVote |-> {1, 2, 3}, epochs |-> 2, stand |-> <<{1}, {3}>>,
@@ -1155,10 +1067,6 @@ Model_kafka4 ==
      parts |-> 0, adds |-> 0, removes |-> 1, updates |-> 0, changing |-> {1},
      formed |-> TRUE, beginsStatic |-> FALSE]
 
-\* kafka4-three-epochs is omitted: the TLA+ version does not support Start.
-
-\* kafka4-messages is omitted: the TLA+ version does not support AnyInFlight.
-
 \* five voters: another leader is elected and commits, while the first does not know it.
 Model_five_failover ==
     [voters |-> 5, observers |-> 0, preVote |-> {}, epochs |-> 2, stand |-> <<{1}, {3}>>,
@@ -1167,44 +1075,6 @@ Model_five_failover ==
      staysDown |-> FALSE, bootstrap |-> FALSE, checkQuorum |-> FALSE, park |-> FALSE, snapshots |-> 0,
      parts |-> 0, adds |-> 0, removes |-> 0, updates |-> 0, changing |-> {},
      formed |-> TRUE, beginsStatic |-> FALSE]
-
-\* floor is omitted: the TLA+ version does not support Losses.
-
-\* floor-epochs is omitted: the TLA+ version does not support Losses.
-
-\* floor-crash is omitted: the TLA+ version does not support Losses.
-
-\* floor-grow is omitted: the TLA+ version does not support Losses.
-
-\* floor-added is omitted: the TLA+ version does not support Losses.
-
-\* floor-snapshot is omitted: the TLA+ version does not support Losses.
-
-\* floor-leader is omitted: the TLA+ version does not support Losses.
-
-\* floor-late is omitted: the TLA+ version does not support Losses.
-
-\* floor-three-epochs is omitted: the TLA+ version does not support Losses.
-
-\* floor-twice is omitted: the TLA+ version does not support Losses.
-
-\* floor-messages is omitted: the TLA+ version does not support Losses.
-
-\* floor-shrink is omitted: the TLA+ version does not support Losses.
-
-\* floor-five is omitted: the TLA+ version does not support Losses.
-
-\* new-voter is omitted: the TLA+ version does not support Start.
-
-\* new-voter-crash is omitted: the TLA+ version does not support Start.
-
-\* new-voter-messages is omitted: the TLA+ version does not support Start.
-
-\* new-voter-late is omitted: the TLA+ version does not support Settles.
-
-\* new-voter-outdated is omitted: the TLA+ version does not support Doubts.
-
-\* new-voter-stands is omitted: the TLA+ version does not support Start.
 
 M == CASE Model = "single" -> Model_single
        [] Model = "pair" -> Model_pair

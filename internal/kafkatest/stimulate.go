@@ -20,12 +20,14 @@ const (
 // stimulate gives a replica the input of a step. done reports whether it has taken the step.
 func (s *steering) stimulate(n *node, t *audit.Taken, done func() bool) *failure {
 	action, args := kraft.ActionID(t.Instance.Action).Recorded(), kraft.UnpackArgs(t.Instance)
+	if action.Sends() != 0 {
+		s.resend(n, s.nodes[args.Dst.Index()], done)
+		return nil
+	}
 	switch action {
 	case kraft.ActionBecomeProspective, kraft.ActionBecomeCandidate, kraft.ActionAbandonPreVote, kraft.ActionLeaveResigned,
 		kraft.ActionCheckQuorumResign, kraft.ActionBecomeLeader:
 		s.fireTimer(n, done)
-	case kraft.ActionSendVoteRequest, kraft.ActionSendBeginQuorumEpoch, kraft.ActionSendEndQuorumEpoch, kraft.ActionSendFetch, kraft.ActionSendFetchSnapshot:
-		s.resend(n, s.nodes[args.Dst.Index()], done)
 	case kraft.ActionAppendLeaderChange, kraft.ActionFlush, kraft.ActionInstallSnapshot: // Kafka needs no input for these
 	case kraft.ActionAppend:
 		if args.Park || args.Accepted != 0 {

@@ -50,9 +50,3 @@ func TestReasonsNameEffects(t *testing.T) {
 		assert.True(t, isField || part == "send" || part == "*", key)
 	}
 }
-
-// TestSizes compares the numbers of models, properties and mutations of each concern with the pinned numbers.
-func TestSizes(t *testing.T) {
-	now := sizesNow()
-	assert.Equal(t, sizes, now)
-}

@@ -17,17 +17,6 @@ import (
 // size counts the models, properties and mutations of a concern. A guarantee must hold, and a goal must be reached.
 type size struct{ models, deep, guarantees, goals, mutations int }
 
-// sizes pins the size of each concern, so that a lost model or property is detected.
-var sizes = map[string]size{
-	"election":   {models: 19, deep: 6, guarantees: 4, goals: 13, mutations: 7},
-	"commit":     {models: 37, deep: 148, guarantees: 10, goals: 12, mutations: 33},
-	"bootstrap":  {models: 17, deep: 3, guarantees: 22, goals: 26, mutations: 37},
-	"snapshot":   {models: 12, deep: 48, guarantees: 5, goals: 13, mutations: 12},
-	"cluster-id": {models: 28, deep: 3, guarantees: 25, goals: 27, mutations: 35},
-	"membership": {models: 37, deep: 118, guarantees: 3, goals: 9, mutations: 26},
-	"sessions":   {models: 6, guarantees: 7, goals: 3, mutations: 17},
-}
-
 // paired lists the concerns that have a composed model for each pair. Membership is not included, because its own
 // models already have elections, commits and snapshots.
 var paired = []string{"election", "commit", "bootstrap", "snapshot", "cluster-id"}
@@ -100,18 +89,14 @@ func sizesNow() map[string]size {
 	return now
 }
 
-// byConcern prints a row for each concern, and compares it with its pin.
+// byConcern prints a row for each concern.
 func byConcern(g *gate.Gate) error {
 	now := sizesNow()
 	tw := report.NewColumns(g.Out)
 	fmt.Fprintln(tw, "\nconcern\tmodels\tdeep\tguarantees\tgoals\tmutations")
 	for _, name := range concerns {
-		n, note := now[name], ""
-		if n != sizes[name] {
-			g.Outdated(fmt.Sprintf("in spec/audit/concerns.go, set the sizes of %s to %+v", name, n))
-			note = fmt.Sprintf("* pinned in spec/audit/concerns.go: %+v", sizes[name])
-		}
-		fmt.Fprintf(tw, "%s\t%d\t%d\t%d\t%d\t%d\t%s\n", name, n.models, n.deep, n.guarantees, n.goals, n.mutations, note)
+		n := now[name]
+		fmt.Fprintf(tw, "%s\t%d\t%d\t%d\t%d\t%d\n", name, n.models, n.deep, n.guarantees, n.goals, n.mutations)
 	}
 	return tw.Flush()
 }

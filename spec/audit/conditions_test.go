@@ -245,7 +245,7 @@ func buildKRaft(with []*condition) (list []module.Derived) {
 			return slices.ContainsFunc(with, func(c *condition) bool { return c.effect == effect })
 		}
 		m.Late = 0
-		for k := kraft.Vote; k <= kraft.LastKind; k++ {
+		for k := kraft.Vote; k <= kraft.FetchSnapshot; k++ { // these models enable no KIP
 			if needs("late " + k.String()) {
 				m.Late++
 			} else if k != kraft.Fetch || !m.Park && !m.Pipeline {

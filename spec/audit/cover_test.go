@@ -22,6 +22,7 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/internal/shared/testlevel"
+	"github.com/quorate/quorate/spec/kraft"
 )
 
 var updateCover = flag.Bool("update-cover", false, "TestCover: generate models for the pairs without a witness, pin them, and write the tables")
@@ -311,6 +312,9 @@ func (a *array) section() *regexp.Regexp {
 func TestConstantsAreCovered(t *testing.T) {
 	for _, a := range arrays {
 		known := slices.Collect(maps.Keys(a.outside))
+		if budgets, switches := kraft.ConstantsOfKIPs(); a.module == "election" { // only swarms and long walks combine these
+			known = slices.Concat(known, budgets, switches)
+		}
 		for _, c := range a.conditions {
 			for _, s := range module.Settings(c.set) {
 				known = append(known, s.Name)

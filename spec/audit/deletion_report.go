@@ -111,7 +111,7 @@ func (t *deletionTally) report(g *gate.Gate, pinned int, before, after string) {
 	}
 	if len(t.open) > 0 {
 		g.Outdated("add a property that needs each of these, or list a reason (for an effect in spec/audit/effects.go, for a guard in " +
-			guardTable + "): " + strings.Join(t.open, ", "))
+			placeOfRows(replication()) + "): " + strings.Join(t.open, ", "))
 		fmt.Fprintf(g.Out, "  unexplained: %s\n", strings.Join(t.open, ", "))
 	}
 }

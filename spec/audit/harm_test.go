@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/checker"
+	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/gate"
 	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/spec/kraft"
@@ -35,11 +36,13 @@ func TestVoteOnceChecksGrants(t *testing.T) {
 	voter := kraft.NewReplica(kraft.ReplicaB, 0)
 	voter.Election = kraft.Election{Epoch: 1, Voted: kraft.ReplicaA}
 	voter.Stored = voter.Election
-	grant := func(to kraft.ID) []kraft.Msg {
-		return []kraft.Msg{{Kind: kraft.Vote, Response: true, Granted: true, Epoch: 1, Src: voter.ID, Dst: to}}
+	grant := func(to kraft.ID) contract.Props {
+		sent := []kraft.Msg{{Kind: kraft.Vote, Response: true, Granted: true, Epoch: 1, Src: voter.ID, Dst: to}}
+		move := kraft.Move{Action: kraft.ActionHandleVoteRequest, Old: &voter, Now: &voter, Sent: sent}
+		return move.Violated().First
 	}
-	assert.Zero(t, kraft.CheckSent(&voter, &voter, grant(kraft.ReplicaA)))
-	assert.Equal(t, kraft.VoteOnce, kraft.CheckSent(&voter, &voter, grant(kraft.ReplicaC)))
+	assert.Zero(t, grant(kraft.ReplicaA))
+	assert.Equal(t, kraft.VoteOnce, grant(kraft.ReplicaC))
 	voter.Election.Voted, voter.Stored.Voted = kraft.Nobody, kraft.Nobody
-	assert.Equal(t, kraft.VoteOnce, kraft.CheckSent(&voter, &voter, grant(kraft.ReplicaC)))
+	assert.Equal(t, kraft.VoteOnce, grant(kraft.ReplicaC))
 }

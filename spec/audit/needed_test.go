@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/checker/gate"
 	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/internal/shared/testlevel"
+	"github.com/quorate/quorate/spec/kraft"
 )
 
 var updateNeeded = flag.Bool("update-needed", false, "TestEachPropertyIsNeeded: explore the mutations, and write the table")
@@ -50,6 +51,11 @@ func TestEachPropertyIsNeeded(t *testing.T) {
 				continue
 			}
 			seen[p] = true
+			if kraft.IsOfKIP(p.Name) {
+				violates := func(mu module.Mutation) bool { return mu.Property == p.Name }
+				assert.True(t, slices.ContainsFunc(m.Mutations, violates), "add a mutation that violates %s to spec/kraft/models/kips.go", p.Name)
+				continue
+			}
 			row := fmt.Sprintf("| %s | `%s` | ", m.Name, p.Name)
 			if testlevel.AtLeast(testlevel.Release) || *updateNeeded {
 				written += row + evidence(t, m, p.Name) + " |\n"

@@ -14,8 +14,13 @@ import (
 
 // This file compares the table of package guards with the specifications, and finds its counterexamples again.
 
-// guardTable is the directory of that table, for advice.
-const guardTable = "spec/internal/guards"
+// placeOfRows says where the rows of a module are written, for advice.
+func placeOfRows(m *module.Module) string {
+	if m == replication() {
+		return "the comments of the actions in spec/kraft"
+	}
+	return "spec/internal/guards"
+}
 
 // maxStoryStates ends the search for a counterexample that is gone. Without a guard, a model may have no end.
 const maxStoryStates = 10_000_000
@@ -46,7 +51,7 @@ func findStory(m *module.Module, row guards.Row) (*report.Violation, error) {
 	name, settings, _ := strings.Cut(row.Model, " ")
 	model, ok := m.ModelNamed(name)
 	if !ok {
-		return nil, fmt.Errorf("the row of %s names the model %s, which %s lacks: correct it in %s", row.Guard, name, m.Name, guardTable)
+		return nil, fmt.Errorf("the row of %s names the model %s, which %s lacks: correct it in %s", row.Guard, name, m.Name, placeOfRows(m))
 	}
 	model, err := model.Set(module.Settings(settings))
 	if err != nil {
@@ -82,11 +87,11 @@ func stories(g *gate.Gate) error {
 		for i, row := range rows {
 			if found[i] == nil {
 				g.Wrong++
-				fmt.Fprintf(g.Out, "  * no counterexample any more, although %s names one: check %s\n", guardTable, storyFlags(row))
+				fmt.Fprintf(g.Out, "  * no counterexample any more, although the row of %s names one: check %s\n", row.Guard, storyFlags(row))
 			}
 		}
 		if len(missing) > 0 {
-			g.Outdated("in " + guardTable + ", give each of these guards a counterexample or a reason: " + strings.Join(missing, ", "))
+			g.Outdated("in " + placeOfRows(m) + ", give each of these guards a counterexample or a reason: " + strings.Join(missing, ", "))
 		}
 	}
 	return nil

@@ -25,7 +25,7 @@ var updateStories = flag.Bool("update-stories", false, "rewrite docs/without.md"
 // Each guard of the five subjects has one row, whose text is its own and whose property is an outcome.
 func TestEachGuardHasItsOwnRow(t *testing.T) {
 	for _, m := range explainedModules() {
-		assert.Empty(t, unexplainedGuards(m), "add these guards of %s to %s", m.Name, guardTable)
+		assert.Empty(t, unexplainedGuards(m), "explain these guards of %s in %s", m.Name, placeOfRows(m))
 	}
 	for name, rows := range guards.Table {
 		i := slices.IndexFunc(Specifications, func(m *module.Module) bool { return m.Name == name })
@@ -35,7 +35,7 @@ func TestEachGuardHasItsOwnRow(t *testing.T) {
 		for _, row := range rows {
 			assert.Contains(t, m.Guards, row.Guard)
 			assert.False(t, seen[row.Guard], "%s has two rows", row.Guard)
-			assert.False(t, row.Text == "" || seen[row.Text], "%s needs a text of its own", row.Guard)
+			assert.False(t, row.Text == "" || seen[row.Text] && !row.Shared, "%s needs a text of its own", row.Guard)
 			seen[row.Guard], seen[row.Text] = true, true
 			if row.HasStory() {
 				assert.Contains(t, gate.Outcomes(m, &checker.Info{Properties: m.Properties}), row.Property, row.Guard)
@@ -59,7 +59,7 @@ func TestStories(t *testing.T) {
 	}
 	have, err := os.ReadFile(file)
 	require.NoError(t, err)
-	assert.Equal(t, want.String(), string(have), "run: go test ./spec/audit -run TestStories -update-stories")
+	assert.Equal(t, want.String(), string(have), "run make protocol")
 }
 
 func storiesOf(t *testing.T, m *module.Module) string {
@@ -94,7 +94,7 @@ func rowsOfActions(module, actions string) string {
 	for _, row := range guards.Table[module] {
 		action, _, _ := strings.Cut(row.Guard, ".")
 		if !row.HasStory() && slices.Contains(strings.Fields(actions), action) {
-			lines = append(lines, fmt.Sprintf("| `%s` | %s | %s |", guards.Heading(module, row.Guard), row.Text, row.Verdict()))
+			lines = append(lines, fmt.Sprintf("| `%s` | %s | %s |", guards.Heading(module, row.Guard), row.Text, row.VerdictIn(module)))
 		}
 	}
 	return strings.Join(lines, "\n")

@@ -28,7 +28,7 @@ func Suite(g *gate.Gate) error {
 		sections = append(sections, section{title, func(g *gate.Gate) error { return exploreModule(g, m) }})
 	}
 	sections = append(sections,
-		section{"pairs of concerns", pairs}, section{"counts known from other checkers", examples},
+		section{"reasons of new guards", newReasons}, section{"pairs of concerns", pairs}, section{"counts known from other checkers", examples},
 		section{"symmetry", symmetry}, section{"dropped guards and effects", deletions}, section{"liveness", checkLiveness},
 		section{"swarms and long walks", func(g *gate.Gate) error { return g.Swarms(Specifications) }},
 		section{"numbers of models, properties and mutations", byConcern})

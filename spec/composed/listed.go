@@ -25,12 +25,19 @@ var Five = []string{Election, Commit, Bootstrap, Snapshot, ClusterID}
 func Module() *module.Module { return module.Of(&listing) }
 
 // unused lists the actions that no composed model takes. The KRaft models cover them.
-var unused = []string{
+var unused = withKIPs(
 	"CheckQuorumResign", "LeaveResigned", "StartRead", "ServeRead", "LoseDisk",
 	"HandleBeginQuorumEpochResponse", "Duplicate", "CloseConnection",
 	"HandleEndQuorumEpochResponse",
 	"UpdateVoter", "UpgradeKRaftVersion",
 	"SkipEpochs", "QueueAppend", "WriteQueued", "BeginSnapshot", "FinishSnapshot", "RestoreOldDisk",
+)
+
+func withKIPs(actions ...string) []string {
+	for _, a := range kraft.ActionsOfKIPs() {
+		actions = append(actions, a.String())
+	}
+	return actions
 }
 
 var listing = module.Listing[Model, Rules]{

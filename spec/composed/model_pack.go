@@ -57,9 +57,9 @@ func recordIn(run kraft.Run) record {
 // safety is the number of KRaft's safety properties that come first here, and keep their bits.
 const safety = 18
 
-// appended lists the numbers of KRaft's other safety properties, which come last here.
+// appended lists the numbers of KRaft's other safety properties, which come last here. No model here enables a KIP.
 var appended = func() (numbers []int) {
-	omitted := contract.PropSet{First: 1<<safety - 1}
+	omitted := kraft.PropertiesOfKIPs.Or(contract.PropSet{First: 1<<safety - 1})
 	for i, p := range kraft.AllProperties {
 		if p.Kind != contract.Sometimes && !omitted.Has(i) {
 			numbers = append(numbers, i)

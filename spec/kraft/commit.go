@@ -9,6 +9,10 @@ package kraft
 //
 //	WritesLeaderChange(r) = !r.LeaderChangeWritten
 //	MayAppend(r) = !r.TruncationPending()
+//
+//spec:breaks IsLeader UniqueEpochOffset single: a replica writes a record of an epoch that it does not lead
+//spec:stalls LeaderChangeMissing: a leader writes this record again and again, so its followers never catch up
+//spec:spares TruncationFlushed: a crash could leave truncated records behind the new one. They have lower epochs, so the next start cuts them off
 func (c *Ctx) AppendLeaderChange(r *Replica, a Args, _ *Outbox) bool {
 	if !c.Require(IsLeader, r.Role == Leader) ||
 		!c.Require(LeaderChangeMissing, c.Rules.WritesLeaderChange(r)) ||
@@ -25,6 +29,10 @@ func (c *Ctx) AppendLeaderChange(r *Replica, a Args, _ *Outbox) bool {
 }
 
 // Append makes the leader write a client's records. queue.go has the same in two steps. See RaftClient.prepareAppend.
+//
+//spec:budget Records: client records
+//spec:spares IsLeader: no step changes: `LeaderChangePresent` holds only at a leader
+//spec:spares LeaderChangePresent: a client's record may be the first of its epoch. The commit rule needs only some record of that epoch
 func (c *Ctx) Append(r *Replica, a Args, _ *Outbox) bool {
 	if !c.acceptsRecords(r) {
 		return false

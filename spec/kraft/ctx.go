@@ -1,7 +1,5 @@
 package kraft
 
-import "github.com/quorate/quorate/checker/contract"
-
 // Args are the parameters of an action. Each is a number or a boolean, and has one meaning.
 type Args struct {
 	// Dst is the recipient of a message.
@@ -69,8 +67,6 @@ type Ctx struct {
 
 	// Trial, if not nil, observes every guard and may override it.
 	Trial *Trial
-	// Reached collects the sometimes properties that the action reached.
-	Reached contract.Props
 	// Timer is the action's effect on the replica's timer.
 	Timer TimerEffect
 
@@ -85,9 +81,6 @@ func (c *Ctx) Require(g Guard, cond bool) bool {
 	}
 	return cond
 }
-
-// sometimes records that the action reached the Sometimes properties p.
-func (c *Ctx) sometimes(p contract.Props) { c.Reached |= p }
 
 // Quorum holds the constants that the history needs: the initial voters, and whether they may change.
 type Quorum struct {
@@ -151,99 +144,13 @@ func (t *Trial) note(a ActionID, g Guard, cond bool) bool {
 // Guard names a condition.
 type Guard uint8
 
-// Values of Guard. NoGuard is the zero value.
-const (
-	NoGuard Guard = iota
-	IsUp
-	IsDown
-	IsVoter
-	SupportsPreVote
-	MayStand
-	HasPreVotes
-	IsProspective
-	IsNominee
-	IsCandidate
-	IsLeader
-	IsResigned
-	IsFetcher
-	HasMajority
-	NotGranted
-	ToOtherVoter
-	ToOther
-	ToLeader
-	LeaderChangeMissing
-	LeaderChangePresent
-	TruncationFlushed
-	LogFlushed
-	SomethingToFlush
-	FlushInRange
-	OthersVote
-	NotReading
-	IsReading
-	EpochCommitted
-	ReadConfirmed
-	PrefixInRange
-	KeepInRange
-	NotStale
-	NewerEpoch
-	NoError
-	NamesLeader
-	ToPreVoter
-	VoteAllowed
-	FirstVote
-	Tallying
-	WasGranted
-	FromReader
-	FromLeader
-	AnswersFetch
-	ServesFetch
-	FetchIsValid
-	FetchDiverges
-	MovesForward
-	OfVoter
-	IsFollower
-	IsReceiving
-	SnapshotIsLater
-	SnapshotInLog
-	BelowHighWatermark
-	BelowFlushed
-	LogStartIsLater
-	SnapshotHeld
-	PositionInSnapshot
-	PartInRange
-	PartFits
-	SnapshotReceived
-	SnapshotWanted
-	NotBelowLog
-	NamesSnapshot
-	NoUncommittedChange
-	NotInVoterSet
-	InVoterSet
-	NotLastVoter
-	IsStatic
-	IsDynamic
-	IsWriting
-	NotWriting
-	NumGuards
-)
-
-var GuardNames = [NumGuards]string{
-	"NoGuard", "IsUp", "IsDown", "IsVoter", "SupportsPreVote", "MayStand", "HasPreVotes", "IsProspective",
-	"IsNominee", "IsCandidate", "IsLeader", "IsResigned", "IsFetcher", "HasMajority", "NotGranted", "ToOtherVoter", "ToOther",
-	"ToLeader", "LeaderChangeMissing", "LeaderChangePresent", "TruncationFlushed", "LogFlushed", "SomethingToFlush",
-	"FlushInRange", "OthersVote", "NotReading", "IsReading", "EpochCommitted", "ReadConfirmed", "PrefixInRange", "KeepInRange",
-	"NotStale", "NewerEpoch", "NoError", "NamesLeader", "ToPreVoter", "VoteAllowed", "FirstVote", "Tallying",
-	"WasGranted", "FromReader", "FromLeader", "AnswersFetch", "ServesFetch", "FetchIsValid", "FetchDiverges", "MovesForward", "OfVoter",
-	"IsFollower", "IsReceiving", "SnapshotIsLater", "SnapshotInLog", "BelowHighWatermark", "BelowFlushed", "LogStartIsLater", "SnapshotHeld",
-	"PositionInSnapshot", "PartInRange", "PartFits", "SnapshotReceived", "SnapshotWanted", "NotBelowLog", "NamesSnapshot",
-	"NoUncommittedChange", "NotInVoterSet", "InVoterSet", "NotLastVoter", "IsStatic", "IsDynamic",
-	"IsWriting", "NotWriting",
-}
+// NoGuard is the zero value.
+const NoGuard Guard = 0
 
 func (g Guard) String() string { return GuardNames[g] }
 
 // GuardSet is a set of guards.
-type GuardSet [2]uint64
+type GuardSet [NumGuards/64 + 1]uint64
 
 // Guards returns the set of the given guards.
 func Guards(guards ...Guard) GuardSet {
@@ -257,8 +164,6 @@ func Guards(guards ...Guard) GuardSet {
 func (s *GuardSet) add(g Guard) { s[g/64] |= 1 << (g % 64) }
 
 func (s *GuardSet) has(g Guard) bool { return s[g/64]>>(g%64)&1 == 1 }
-
-const _ = uint(128 - NumGuards) // compile-time check that all guards fit in a GuardSet
 
 // GuardsOf returns the guards that an action may evaluate, including those of shared helpers, in order.
 func GuardsOf(a ActionID) []Guard { return ActionTable[a].guards }

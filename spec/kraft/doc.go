@@ -23,7 +23,7 @@
 // The protocol is in the files without a prefix:
 //
 //	state.go, message.go         the variables
-//	actions.go                   the list of all steps, like Next in TLA+
+//	actions.go                   what a step is
 //	election.go, transition.go   KIP-595 and KIP-996: votes, pre-votes, resignations and changes of role
 //	timers.go                    which steps reset a timer
 //	fetch.go, commit.go          KIP-595: replication and the commit rule
@@ -31,10 +31,11 @@
 //	snapshot.go                  KIP-630
 //	membership.go, upgrade.go    KIP-853: changes of the voter set, and kraft.version 1
 //	directories.go               KIP-853: directory ids
+//	kip*.go                      drafts of further KIPs, which are off unless a model sets their budgets or switches
 //	environment.go               crashes, lost disks and the network
 //	invariants.go                the safety properties, one formula each
 //	rules.go                     the decisions that a mutation may override; each action's comment quotes its own
-//	ctx.go                       the parameters of actions, and the names of guards
+//	ctx.go                       the parameters of actions
 //	released.go                  where Kafka's releases differ from these files (docs/divergence.md)
 //
 // Quorate's extensions are in no KIP:
@@ -49,6 +50,7 @@
 //
 //	data_*.go                    the storage of sets, logs and snapshots
 //	former_*.go                  the names and checkpoints of earlier releases
+//	*_derived.go                 the lists that go generate derives from the other files
 //	model*.go                    bounds, budgets, start states and symmetry, for the checker
 //	prop_*.go                    the history, the goals, and the evaluation of properties
 //	text_*.go                    the wording of states and counterexamples

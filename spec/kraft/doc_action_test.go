@@ -318,7 +318,7 @@ func (p *page) guardTable(action string, rows []guards.Row) string {
 	}
 	lines := []string{"| without | what happens | breaks |", "|---|---|---|"}
 	for _, r := range rows {
-		broken := r.Verdict()
+		broken := r.VerdictIn(p.module())
 		if r.HasStory() {
 			broken = fmt.Sprintf("[%s](without.md#%s)", r.Property, anchor(guards.Heading(p.module(), r.Guard)))
 		}

@@ -167,7 +167,7 @@ func (b block) assignment(s *ast.AssignStmt) []string {
 			b.leaveOut(s.Rhs...)
 			return nil
 		case "bad":
-			if s.Tok != token.OR_ASSIGN && s.Tok != token.DEFINE {
+			if s.Tok != token.OR_ASSIGN && s.Tok != token.DEFINE && !strings.HasPrefix(b.code(s.Rhs[0]), "bad.Or(") {
 				refuse(s, "only add to the violated properties, with |=")
 			}
 			return b.violations(s.Rhs[0])
@@ -210,6 +210,9 @@ func (b block) violations(e ast.Expr) []string {
 		}
 		return append(b.violations(e.X), b.violations(e.Y)...)
 	case *ast.CallExpr:
+		if method(e) == "Or" {
+			return append(b.violations(e.Fun.(*ast.SelectorExpr).X), b.violations(e.Args[0])...)
+		}
 		if method(e) != "If" {
 			return []string{b.text(e)}
 		}

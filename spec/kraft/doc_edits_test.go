@@ -98,16 +98,12 @@ var pageEdits = []pageEdit{
 		now: "r.LogStart = f.Snapshot.End\nr.HasFetched = f.Mixed\n", refusal: "reads a ghost",
 	},
 	{
-		name: "an invariant is no longer evaluated", file: "kraft/prop_check.go",
+		name: "an invariant is no longer evaluated", file: "kraft/prop_derived.go",
 		old: "bad.First |= LogMatching.If(!logMatching(a, b))", refusal: "no formula that evaluates kraft.LogMatching",
 	},
 	{
-		name: "a violation replaces the earlier ones", file: "kraft/prop_check.go", old: "bad.First |= LeaderCompleteness",
+		name: "a violation replaces the earlier ones", file: "kraft/prop_derived.go", old: "bad.First |= LeaderCompleteness",
 		now: "bad.First = LeaderCompleteness", refusal: "only add to the violated properties",
-	},
-	{
-		name: "a name runs another action", file: "kraft/actions.go", old: "(*Ctx).Resign,",
-		now: "(*Ctx).SkipEpochs,", refusal: "the message of Resign must agree",
 	},
 	{
 		name: "a replay goes beyond the high watermark", file: "composed/controller.go", old: "Replay(&c, p.known())",

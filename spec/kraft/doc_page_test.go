@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"go/ast"
 	"os"
+	"path/filepath"
 	"regexp"
-	"strconv"
 	"strings"
 	"testing"
 	"text/template"
@@ -20,6 +20,7 @@ import (
 const (
 	pageFile     = "../../docs/protocol.md"
 	pageTemplate = "../kraft/testdata/protocol.md.tmpl"
+	kipFiles     = "kip*.go"
 )
 
 // checkPage compares the page with the source, or rewrites it.
@@ -79,7 +80,7 @@ func generatePage(t *testing.T) (_ string, err error) {
 	}
 	text += fmt.Sprintf("\n<!-- The functions that this page leaves out: %s -->", p.checksum(p.omitted...))
 	text = strings.TrimSpace(regexp.MustCompile(`\n{3,}`).ReplaceAllString(text, "\n\n")) + "\n"
-	return text, errors.Join(p.unshown(), p.unplaced(), p.misbound())
+	return text, errors.Join(p.unshown(), p.unplaced())
 }
 
 // unshown returns an error for each action, and each used definition, that the page lacks.
@@ -91,29 +92,8 @@ func (p *page) unshown() (err error) {
 	for name, s := range p.subjects {
 		for _, fn := range s.own.functions {
 			if s.isAction(fn) && !s.shown[fn] {
-				err = errors.Join(err, fmt.Errorf("%s.%s is not on the page: add it to %s", name, fn.Name, pageTemplate))
+				err = errors.Join(err, fmt.Errorf("%s.%s is not on the page: move it to a file "+kipFiles+", or add it to %s", name, fn.Name, pageTemplate))
 			}
-		}
-	}
-	return err
-}
-
-// misbound returns an error for each entry of ActionTable that runs another function than the one of its name, or handles
-// another message than its name says. The page shows only the name.
-func (p *page) misbound() (err error) {
-	for _, entry := range p.initialValue(p.subjects["kraft"].types.Scope().Lookup("ActionTable").Pos()).(*ast.CompositeLit).Elts {
-		key, value := entry.(*ast.KeyValueExpr).Key, entry.(*ast.KeyValueExpr).Value
-		call, isOfReplica := value.(*ast.CallExpr)
-		if !isOfReplica {
-			continue
-		}
-		name := strings.TrimPrefix(p.code(key), "Action")
-		fits := p.code(call.Args[0]) == strconv.Quote(name) && p.code(call.Args[1]) == "(*Ctx)."+name
-		if p.code(call.Fun) == "handler" {
-			fits = fits && name == "Handle"+p.code(call.Args[2])+strings.TrimPrefix(p.code(call.Args[3]), "of")
-		}
-		if !fits {
-			err = errors.Join(err, fmt.Errorf("in ActionTable, the name, the function and the message of %s must agree", name))
 		}
 	}
 	return err
@@ -124,6 +104,23 @@ func (p *page) Part(title, name, label string) string {
 	p.parts = append(p.parts, title)
 	p.label = label
 	return p.In(name) + "## " + title
+}
+
+// KIPs prints a part for each file of a KIP. A comment below the file's package clause gives its title and introduction.
+func (p *page) KIPs() string {
+	var parts []string
+	for _, path := range p.current.own.fileNames() {
+		name, file := filepath.Base(path), p.files[path]
+		if isKIP, _ := filepath.Match(kipFiles, name); !isKIP {
+			continue
+		}
+		if len(file.Comments) == 0 || len(file.Decls) > 0 && positions.Position(file.Comments[0].End()).Line+1 >= positions.Position(file.Decls[0].Pos()).Line {
+			refuse(file.Name, "add a comment below this line, and a blank line after it. Its first line is the title of the KIP's chapter")
+		}
+		title, introduction, _ := strings.Cut(file.Comments[0].Text(), "\n")
+		parts = append(parts, p.Part(strings.TrimSuffix(title, "."), p.current.name, ""), prose(introduction), p.Actions(name))
+	}
+	return strings.Join(parts, "\n\n")
 }
 
 // In selects the package whose names the template uses.

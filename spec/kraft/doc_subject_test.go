@@ -336,7 +336,7 @@ func (p *program) isExtension(n ast.Node) bool { return strings.HasPrefix(p.base
 
 // isProperty reports whether code defines or evaluates properties, and is no part of a step.
 func (p *program) isProperty(n ast.Node) bool {
-	return p.base(n) == "invariants.go" || p.base(n) == "prop_check.go"
+	return slices.Contains([]string{"invariants.go", "prop_check.go", "prop_derived.go"}, p.base(n))
 }
 
 // comment returns a function's comment without the rules that it quotes.

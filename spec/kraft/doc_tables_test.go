@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"go/ast"
 	"go/token"
+	"reflect"
 	"regexp"
 	"slices"
 	"strconv"
@@ -62,10 +63,13 @@ func (p *page) Struct(name, omitted string) string {
 }
 
 // Variables is like Struct, but sorts the variables into groups, each given as "title: Field Field". Every variable must be in
-// one. With setters, a column lists the actions that assign it, and any functions that setters names.
+// one. Without groups, the tags of the variables give them. With setters, a column lists the actions that assign it, and any functions that setters names.
 func (p *page) Variables(name, omitted, setters string, groups ...string) string {
 	t, _ := p.declaredStruct(name)
 	rows := p.rows(t, omitted)
+	if len(groups) == 0 {
+		groups = groupsByTag(rows)
+	}
 	lines := []string{"| variable | type | meaning |", "|---|---|---|"}
 	if setters != "" {
 		lines = []string{"| variable | type | meaning | set by |", "|---|---|---|---|"}
@@ -91,6 +95,24 @@ func (p *page) Variables(name, omitted, setters string, groups ...string) string
 	return strings.Join(lines, "\n")
 }
 
+// groupsByTag groups variables by how long they last.
+func groupsByTag(rows []row) []string {
+	groups := []string{"constant:", "durable:", "volatile:"}
+	for _, r := range rows {
+		words := slices.DeleteFunc(strings.Fields(r.tag), func(word string) bool { return word == "unrecorded" })
+		title := strings.Join(words, " or ") + ":"
+		if ast.IsExported(title) {
+			title = "zero unless the role is " + title
+		}
+		at := slices.IndexFunc(groups, func(group string) bool { return strings.HasPrefix(group, title) })
+		if at < 0 {
+			at, groups = len(groups), append(groups, title)
+		}
+		groups[at] += " " + r.names[0]
+	}
+	return groups
+}
+
 // setBy lists the actions of the current package, and some functions of a process, that assign one of the given fields.
 func (p *page) setBy(typeName string, fields []string, ofProcess string) string {
 	var names []string
@@ -113,7 +135,7 @@ func (p *page) setBy(typeName string, fields []string, ofProcess string) string 
 // row has the variables that one comment describes.
 type row struct {
 	names, types []string
-	meaning      string
+	meaning, tag string
 }
 
 func (r row) String() string {
@@ -124,6 +146,9 @@ func (r row) String() string {
 func (p *page) rows(t *ast.StructType, omitted string) (rows []row) {
 	for _, field := range t.Fields.List {
 		next := row{types: []string{p.code(field.Type)}, meaning: cell(field.Doc.Text() + field.Comment.Text())}
+		if field.Tag != nil {
+			next.tag = reflect.StructTag(strings.Trim(field.Tag.Value, "`")).Get("spec")
+		}
 		for _, name := range field.Names {
 			why := p.hidden[p.info.Defs[name]]
 			isDue := why == 0 && !p.withExtensions || why == ofExtension && p.withExtensions
@@ -187,7 +212,7 @@ func (p *page) Guarantees(omitted string) string {
 	for _, file := range p.current.own.fileNames() {
 		ast.Inspect(p.files[file], func(n ast.Node) bool {
 			literal, ok := n.(*ast.CompositeLit)
-			if !ok || !slices.Contains([]string{"prop_list.go", "properties.go"}, p.base(n)) || !isKeyed(literal) {
+			if !ok || !slices.Contains([]string{"prop_derived.go", "properties.go"}, p.base(n)) || !isKeyed(literal) {
 				return true
 			}
 			fields := p.fields(literal)

@@ -22,7 +22,7 @@ var updateQuotes = flag.Bool("update", false, "rewrite the rules that comments q
 
 const (
 	quoteHeading = "//\n// Rules:\n//\n"
-	updateAdvice = "run: go test ./spec/kraft -run TestRulesAreQuoted -update"
+	updateAdvice = "run make protocol"
 )
 
 var ruleCall = regexp.MustCompile(`\bc\.Rules\.(\w+)\(`)
@@ -149,12 +149,16 @@ func checkComments(t *testing.T) {
 			from = s.offset(fn.Doc.Pos())
 		}
 		comment := s.text[file][from:to]
-		want, _, _ := strings.Cut(comment, quoteHeading)
+		text, directives := comment, ""
+		if at := strings.Index(comment, "//\n//spec:"); at >= 0 { // gofmt keeps them last
+			text, directives = comment[:at], comment[at:]
+		}
+		want, _, _ := strings.Cut(text, quoteHeading)
 		if list := quotes(s.code(fn.Body), definitions, map[string]bool{}); len(list) > 0 {
 			require.NotNil(t, fn.Doc, "%s needs a comment", fn.Name)
 			want += quoteHeading + "//\t" + strings.ReplaceAll(strings.Join(list, "\n"), "\n", "\n//\t") + "\n"
 		}
-		if *updateQuotes && want != comment {
+		if want += directives; *updateQuotes && want != comment {
 			s.text[file] = s.text[file][:from] + want + s.text[file][to:]
 			require.NoError(t, os.WriteFile(file, []byte(s.text[file]), 0o644))
 			continue
@@ -171,7 +175,7 @@ func TestEveryFileIsListed(t *testing.T) {
 	for _, pattern := range regexp.MustCompile(`[\w*]+\.go`).FindAllString(list, -1) {
 		names, err := filepath.Glob(pattern)
 		require.NoError(t, err)
-		assert.NotEmpty(t, names, "doc.go lists %s", pattern)
+		assert.True(t, len(names) > 0 || pattern == kipFiles, "doc.go lists %s", pattern)
 		for _, name := range names {
 			listed[name] = true
 		}

@@ -8,6 +8,10 @@ package kraft
 //
 //	Survivors = Survivors, in environment.go
 //	FloorIsDurable = true
+//
+//spec:budget Crashes
+//spec:spares IsUp: a stopped replica crashes again, and has nothing left to lose
+//spec:unmodelled KeepInRange: it only limits the parameter, which selects one of the logs that a crash may leave
 func (c *Ctx) Crash(r *Replica, a Args, _ *Outbox) bool {
 	if !c.Require(IsUp, r.Role != Down) {
 		return false
@@ -28,9 +32,9 @@ func (c *Ctx) Crash(r *Replica, a Args, _ *Outbox) bool {
 // stop ends r's process, and leaves it with a log and its other durable state.
 func stop(r *Replica, log Log) {
 	leaveRole(r)
+	forgetVolatile(r)
 	r.Role, r.Election = Down, r.Stored
 	r.Log, r.Disk, r.HighWatermark = log, log, Unknown
-	r.Fetching, r.SnapshotInProgress = Fetching{}, 0
 	r.Snapshots.losePower()
 }
 
@@ -75,6 +79,9 @@ func Survivors(r *Replica) []Log {
 
 // LoseDisk stops the process and loses its directory; the replica returns with its old id. A voter that does so can
 // break safety, which KIP-853 prevents with directory ids.
+//
+//spec:budget Disks lost-disks: lost disks
+//spec:spares IsUp: a stopped replica loses its disk, with the same result as a running one
 func (c *Ctx) LoseDisk(r *Replica, _ Args, _ *Outbox) bool {
 	if !c.Require(IsUp, r.Role != Down) {
 		return false
@@ -86,6 +93,9 @@ func (c *Ctx) LoseDisk(r *Replica, _ Args, _ *Outbox) bool {
 
 // RestoreOldDisk stops the process, and an operator restores an old copy of its directory. The copy has the same
 // directory id, so this breaks safety even with KIP-853.
+//
+//spec:budget Disks
+//spec:spares IsUp: a stopped replica gets an old disk, with the same result as a running one. The invariants assume that neither happens
 func (c *Ctx) RestoreOldDisk(r *Replica, a Args, _ *Outbox) bool {
 	if !c.Require(IsUp, r.Role != Down) {
 		return false
@@ -133,6 +143,8 @@ func erase(r *Replica) {
 //		return Unattached
 //	}
 //	Electable = electable, in membership.go
+//
+//spec:spares IsDown: a running replica takes its starting role without a crash. That role is never `Leader`, and a candidate has only its own vote
 func (c *Ctx) Restart(r *Replica, _ Args, _ *Outbox) bool {
 	if !c.Require(IsDown, r.Role == Down) {
 		return false

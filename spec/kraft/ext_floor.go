@@ -35,6 +35,9 @@ func (r *Replica) floorStandsIn(leader *Replica, hw Offset) bool {
 // Rules:
 //
 //	FloorAfterLoss = floorAfterLoss, in ext_floor.go
+//
+//spec:budget Losses lost-records: losses of records
+//spec:unmodelled KeepInRange: it only limits the parameter: damage leaves a prefix of the log on disk
 func (c *Ctx) LoseRecords(r *Replica, a Args, _ *Outbox) bool {
 	if !c.Require(KeepInRange, a.Remaining >= 0 && a.Remaining <= r.Disk.End()) {
 		return false

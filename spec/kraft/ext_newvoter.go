@@ -9,6 +9,8 @@ package kraft
 // the rule holds under these assumptions, and that it needs them.
 
 // isNewVoter reports whether r is a voter that has no trace of any election. Of two voters, each is in every majority.
+//
+//spec:switch DoubtsDisk doubts: software whose new voters take a floor, which Kafka lacks
 func (c *Ctx) isNewVoter(r *Replica) bool {
 	return r.Version&DoubtsDisk == DoubtsDisk && r.Election.Epoch == 0 && c.IsVoter(r) && c.VoterSet(r).Len() > 2
 }

@@ -30,6 +30,11 @@ func (r *Replica) SetLaterConfirmed(by ID, n int) { r.LaterConfirmations[by.Inde
 // Rules:
 //
 //	MayRead(r) = r.HighWatermark != Unknown
+//
+//spec:budget Reads
+//spec:breaks IsLeader LinearizableRead voters-reads: a read begins at a follower's high watermark, which may be behind
+//spec:spares NotReading: a new round replaces the pending read, and needs confirmations of its own
+//spec:breaks EpochCommitted LinearizableRead single: a new leader serves a read before it knows what earlier leaders have committed
 func (c *Ctx) StartRead(r *Replica, a Args, _ *Outbox) bool {
 	overlaps := a.Overlap && r.Reading && r.LaterReads() < MaxLaterReads
 	if !c.Require(IsLeader, r.Role == Leader) ||
@@ -72,6 +77,10 @@ func (c *Ctx) confirmReads(r *Replica, m *Msg) {
 //		return (r.Confirmed & voters).Len() >= Majority(voters.Len())
 //	}
 //	Majority(n) = n/2 + 1
+//
+//spec:spares IsLeader: no step changes: a leader that leaves its role forgets its reads, so `IsReading` refuses
+//spec:spares IsReading: no step changes: without a pending read there are no confirmations, so `ReadConfirmed` refuses
+//spec:breaks ReadConfirmed LinearizableRead voters-reads: a deposed leader serves a read that misses its successor's records
 func (c *Ctx) ServeRead(r *Replica, _ Args, _ *Outbox) bool {
 	if !c.Require(IsLeader, r.Role == Leader) ||
 		!c.Require(IsReading, r.Reading) ||
@@ -103,8 +112,10 @@ func (c *Ctx) nextRead(r *Replica) {
 	}
 }
 
-// linearizableRead holds if a read sees every record that was exposed before it began. Of overlapping reads it checks
-// the last. That suffices in a model, which also has the behaviour in which no later read begins.
+// linearizableRead holds if a read sees at least everything acknowledged before it began. Of overlapping reads it checks the
+// last. That suffices in a model, which also has the behaviour in which no later read begins.
+//
+//spec:always ServeRead: observed resumable
 func linearizableRead(old, now *Replica, g *Ghost) bool {
 	if !old.Reading {
 		return true

@@ -21,6 +21,9 @@ func (c *Ctx) omitLeader(r *Replica, a Args, out *Outbox) {
 
 // SkipEpochs makes a leader resign into a later epoch, so that a replica in that epoch can follow the next leader. That
 // is safe at any time; [Rules.SkipsFor] decides when it is due.
+//
+//spec:budget Resigns
+//spec:spares IsLeader: any replica moves to a later epoch, in which it has cast no vote. A refused vote request has the same effect
 func (c *Ctx) SkipEpochs(r *Replica, a Args, _ *Outbox) bool {
 	if !c.Require(IsLeader, r.Role == Leader) {
 		return false

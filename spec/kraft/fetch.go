@@ -16,6 +16,11 @@ package kraft
 //	MayAsk(c, r, dst) = r.Role == Unattached || !c.IsVoter(r) || dst == r.Election.Leader || c.mayBeRemoved(r)
 //	MayAcknowledge(r) = r.Flushed()
 //	FetchFrom = fetchFrom, in ext_floor.go
+//
+//spec:spares IsFetcher: a nominee or a stopped replica fetches too. Only the leader of its epoch counts that, and it has the records that it claims
+//spec:spares ToOther: a replica fetches from itself, and refuses, since it does not lead
+//spec:spares ToLeader: a voter also asks replicas that do not lead, as Kafka's do. They refuse, and name the leader
+//spec:breaks LogFlushed CommittedStable flush: a follower acknowledges a record that a crash takes from it, and then elects a leader without it
 func (c *Ctx) SendFetch(r *Replica, a Args, out *Outbox) bool {
 	if !c.Require(IsFetcher, r.Role == Follower || r.Role == Unattached) ||
 		!c.Require(ToOther, a.Dst != r.ID && a.Dst != Nobody) ||
@@ -42,6 +47,13 @@ func (c *Ctx) mayBeRemoved(r *Replica) bool { return c.Dynamic && !r.HasFetched 
 // Rules:
 //
 //	Tells(r, _) = r.HighWatermark
+//
+//spec:stalls IsUp: a stopped replica refuses fetches and names the leader that it has stored, so the sender keeps to a lost leader
+//spec:breaks ServesFetch HighWatermarkExposed vote-restart: a replica that does not lead counts fetches, and declares records committed
+//spec:stalls NotBelowLog: a follower that needs deleted records is told to truncate, and is never sent to the snapshot
+//spec:spares PrefixInRange: the leader may return no record although it has some, which costs a fetch. It cannot return more than it has
+//spec:breaks FetchIsValid CommittedStable snapshot-diverged: a diverged follower counts as having the leader's records, which are then committed without a majority
+//spec:spares OfVoter: the leader also notes the end of an observer's log. `AdvanceHighWatermark` counts only voters
 func (c *Ctx) HandleFetchRequest(r *Replica, m *Msg, a Args, out *Outbox) bool {
 	if !c.Require(IsUp, r.Role != Down) {
 		return false
@@ -66,7 +78,6 @@ func (c *Ctx) HandleFetchRequest(r *Replica, m *Msg, a Args, out *Outbox) bool {
 	if valid {
 		answer.Records = r.Log.Slice(m.Offset, m.Offset+Offset(a.Records))
 	}
-	c.sometimes(DivergenceFound.If(answer.Diverging))
 	out.send(answer)
 	return true
 }
@@ -155,6 +166,19 @@ func (c *Ctx) countFetch(r *Replica, m *Msg, valid bool) {
 //	TakesLate = false
 //	ContinuesLog(r, m) = m.Offset == r.Log.End() && m.LastEpoch == r.Log.LastEpoch()
 //	Wants = wants, in snapshot.go
+//
+//spec:spares IsUp: a stopped replica adopts the epoch and the leader of a response. It is no follower, so it takes no record
+//spec:breaks NotStale LeaderCompleteness from-stale-responses: an old response takes a replica back to the epoch of a deposed leader, which it helps to commit
+//spec:breaks NewerEpoch ElectionSafety replace-disk: a refused fetch counts as a new epoch and erases the vote, so a voter elects two leaders
+//spec:spares NamesLeader: a prospective voter returns to its leader when that answers an earlier fetch
+//spec:spares NoError: no step changes: each of the three errors of a fetch is handled before
+//spec:spares FromLeader: a prospective voter also takes records. Only the leader of its epoch sends any
+//spec:breaks AnswersFetch LogMatching snapshot-late: a late response is appended at another offset than the one that it is for
+//spec:stalls NamesSnapshot: every response counts as naming a snapshot, so a follower never appends
+//spec:spares SnapshotWanted: a follower begins a transfer that it does not need. `InstallSnapshot` has the same guard
+//spec:breaks FetchDiverges CommittedStable one-of-two: every response counts as a divergence at offset 0, so a follower drops committed records
+//spec:spares TruncationFlushed: no step changes: records come only for a fetch from the present log end, and `SendFetch` has waited for the flush
+//spec:spares MovesForward: a follower's high watermark falls back to that of a new leader, or of a late response. The records below either are committed
 func (c *Ctx) HandleFetchResponse(r *Replica, m *Msg, _ Args, _ *Outbox) bool {
 	if !c.Require(IsUp, r.Role != Down) {
 		return false
@@ -235,6 +259,10 @@ func (c *Ctx) appendFetched(r *Replica, m *Msg) {
 // Rules:
 //
 //	FlushEnded does nothing
+//
+//spec:spares IsUp: no step changes: a crash leaves the log equal to the disk, so `SomethingToFlush` refuses
+//spec:spares SomethingToFlush: a flush writes nothing, and a leader only applies the commit rule once more
+//spec:unmodelled FlushInRange: it only limits the parameter, which models choose in that range. No disk takes a flush back
 func (c *Ctx) Flush(r *Replica, a Args, _ *Outbox) bool {
 	if !c.Require(IsUp, r.Role != Down) ||
 		!c.Require(SomethingToFlush, !r.Flushed()) ||

@@ -33,7 +33,7 @@ func RecordedActions(yield func(ActionID) bool) {
 func AddedActions() []string {
 	names := []string{ActionUpgradeKRaftVersion.String(), ActionLoseRecords.String()}
 	for a := range NumReplicaActions {
-		if a.Recorded() != a {
+		if a.Recorded() != a || a.OfKIP() && (a.Handles() || a.Budget() != 0) {
 			names = append(names, a.String())
 		}
 	}

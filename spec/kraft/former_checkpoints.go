@@ -1,6 +1,7 @@
 package kraft
 
 import (
+	"cmp"
 	"encoding/binary"
 	"strings"
 
@@ -62,4 +63,12 @@ func (m *Model) MergedFlushes(constants string) func(stored []contract.Constant)
 		}
 		return UnmergedFlushes
 	}
+}
+
+// storedWord returns the word for a budget or a switch in [Model.Constants], by which a checkpoint identifies its model.
+func storedWord(word string) string {
+	released := map[string]string{
+		"client records": "records", "late messages": "late", "voters removed": "removed", "voters updated": "updated", "pre-vote": "Pre-Vote",
+	}
+	return cmp.Or(released[word], word)
 }

@@ -11,6 +11,10 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 )
 
+func checkStep(a ActionID, old, now *Replica) contract.Props {
+	return (&Move{Action: a, Old: old, Now: now}).Violated().First
+}
+
 func logOf(runs ...Run) Log {
 	var l Log
 	for _, r := range runs {
@@ -73,7 +77,7 @@ func TestPropertiesCanBeViolated(t *testing.T) {
 	one(LogContiguity, holding(2, 2, Snapshot{End: 1, Epoch: 1}, Snapshot{End: 2, Epoch: 1}), all)
 	one(LogContiguity|SnapshotCommitted, holding(0, 2, Snapshot{End: 2, Epoch: 2}), all)
 	one(LogContiguity|SnapshotCommitted, holding(0, 2, Snapshot{End: 3, Epoch: 1}), all)
-	require.Equal(t, MonotonicLogStart, CheckStep(ActionAdvanceLogStart, holding(1, 2, Snapshot{End: 1, Epoch: 1}), holding(0, 2, Snapshot{End: 1, Epoch: 1})))
+	require.Equal(t, MonotonicLogStart, checkStep(ActionAdvanceLogStart, holding(1, 2, Snapshot{End: 1, Epoch: 1}), holding(0, 2, Snapshot{End: 1, Epoch: 1})))
 
 	var voters Log
 	abc, ab, justC := SetOf(ReplicaA, ReplicaB, ReplicaC), SetOf(ReplicaA, ReplicaB), SetOf(ReplicaC)
@@ -116,30 +120,30 @@ func TestPropertiesCanBeViolated(t *testing.T) {
 	leader := replica(ReplicaA, Leader, 1, a, 1)
 	shorter := *leader
 	shorter.Log = exposed
-	require.Equal(t, LeaderAppendOnly, CheckStep(ActionHandleFetchResponse, leader, &shorter))
+	require.Equal(t, LeaderAppendOnly, checkStep(ActionHandleFetchResponse, leader, &shorter))
 	back := *leader
 	back.HighWatermark = 0
-	require.Equal(t, MonotonicHighWatermark, CheckStep(ActionFlush, leader, &back))
+	require.Equal(t, MonotonicHighWatermark, checkStep(ActionFlush, leader, &back))
 	newer := *leader
 	newer.Election.Epoch = 2
-	require.Equal(t, MonotonicEpoch, CheckStep(ActionFlush, &newer, leader))
+	require.Equal(t, MonotonicEpoch, checkStep(ActionFlush, &newer, leader))
 	voted, other := *leader, *leader
 	voted.Election.Voted, other.Election.Voted = ReplicaA, ReplicaB
-	require.Equal(t, VoteOnce, CheckStep(ActionHandleVoteRequest, &voted, &other))
+	require.Equal(t, VoteOnce, checkStep(ActionHandleVoteRequest, &voted, &other))
 	left := *leader
 	left.EpochStart, left.Role, left.Election.Leader = 1, Follower, ReplicaB
-	require.Equal(t, RoleFieldsClear, CheckStep(ActionHandleVoteRequest, leader, &left))
+	require.Equal(t, RoleFieldsClear, checkStep(ActionHandleVoteRequest, leader, &left))
 	left.EpochStart = 0
-	require.Zero(t, CheckStep(ActionHandleVoteRequest, leader, &left))
+	require.Zero(t, checkStep(ActionHandleVoteRequest, leader, &left))
 	early := *replica(ReplicaA, Follower, 0, a, 1)
-	require.Equal(t, RoleFieldsClear, CheckStep(ActionHandleEndQuorumEpochRequest, &early, &early), "nobody leads epoch 0")
+	require.Equal(t, RoleFieldsClear, checkStep(ActionHandleEndQuorumEpochRequest, &early, &early), "nobody leads epoch 0")
 	down := replica(ReplicaA, Down, 1, a, 1)
-	require.Zero(t, CheckStep(ActionCrash, leader, down))
-	require.Equal(t, RoleFieldsClear, CheckStep(ActionResign, leader, down), "only a crash takes a replica down")
+	require.Zero(t, checkStep(ActionCrash, leader, down))
+	require.Equal(t, RoleFieldsClear, checkStep(ActionResign, leader, down), "only a crash takes a replica down")
 	for role, e := range map[Role]Election{Down + 1: {Epoch: 1}, Follower: {Epoch: 1, Leader: ReplicaA}, Resigned: {Epoch: 1}, Unattached: {Epoch: 1, Leader: ReplicaB}, Candidate: {Epoch: 1, Voted: ReplicaB}} {
 		odd := replica(ReplicaA, role, 1, a, 1)
 		odd.Election = e
-		require.Equal(t, RoleFieldsClear, CheckStep(ActionRestart, leader, odd), "%s", role)
+		require.Equal(t, RoleFieldsClear, checkStep(ActionRestart, leader, odd), "%s", role)
 	}
 }
 

@@ -17,6 +17,13 @@ package kraft
 //
 //	With(_, voters, id) = voters.With(id)
 //	Base(c, r) = c.VoterSet(r)
+//
+//spec:budget Adds: voters added
+//spec:breaks IsLeader LogMatching update-voter: a follower writes a voter set of its own into the leader's epoch
+//spec:breaks EpochCommitted LeaderCompleteness two-changes removes=1 adds=1 observers=1 changing=D,E: two leaders each change the same voter set, and the two new majorities do not overlap
+//spec:unmodelled IsDynamic: a voter is added before the upgrade, without a `KRaftVersion`. The new majorities still overlap the static ones. No model offers this to a quorum that stays static
+//spec:breaks NoUncommittedChange LeaderCompleteness replace-disk: a leader makes a second change before the first is committed, and the first and last majorities do not overlap
+//spec:spares NotInVoterSet: adding a voter again writes the same set, as `UpdateVoter` does
 func (c *Ctx) AddVoter(r *Replica, a Args, _ *Outbox) bool {
 	if !c.mayChange(r) ||
 		!c.Require(NotInVoterSet, a.Voter != Nobody && !c.VoterSet(r).Has(a.Voter)) {
@@ -35,6 +42,14 @@ func (c *Ctx) AddVoter(r *Replica, a Args, _ *Outbox) bool {
 //
 //	Without(_, voters, id) = voters &^ SetOf(id)
 //	Base(c, r) = c.VoterSet(r)
+//
+//spec:budget Removes: voters removed
+//spec:breaks IsLeader LeaderCompleteness one-of-two: a follower removes the leader in its own log, and commits that alone
+//spec:breaks EpochCommitted LeaderCompleteness two-changes: two leaders each remove a voter from the same set, and the two new majorities do not overlap
+//spec:unmodelled IsDynamic: a voter is removed before the upgrade, without a `KRaftVersion`. That is still a change by one voter. No model offers this to a quorum that stays static
+//spec:breaks NoUncommittedChange LeaderCompleteness from-uncommitted-remove: a leader removes two voters at once, and commits without a majority of the old set
+//spec:spares InVoterSet: removing an observer writes the same set again
+//spec:breaks NotLastVoter QuorumOverlap one-of-two removes=2 changing=A,B: the voter set becomes empty
 func (c *Ctx) RemoveVoter(r *Replica, a Args, _ *Outbox) bool {
 	if !c.mayChange(r) ||
 		!c.Require(InVoterSet, c.VoterSet(r).Has(a.Voter)) ||
@@ -61,6 +76,13 @@ func (c *Ctx) mustResign(r *Replica) bool {
 // UpdateVoter makes a leader rewrite a voter's endpoints and supported versions. The voter set and its majorities
 // do not change, but the update counts as a change, so only one can be in progress. See KIP-853 "UpdateRaftVoter"
 // and UpdateVoterHandler.
+//
+//spec:budget Updates: voters updated
+//spec:breaks IsLeader LogMatching update-voter: a follower writes a record of its own into the leader's epoch
+//spec:spares EpochCommitted: a new leader repeats its voter set, which changes no majority. A real change then waits for this record, which is of its epoch
+//spec:unmodelled IsDynamic: the static voters are written before the upgrade, without a `KRaftVersion`. No model offers this to a quorum that stays static
+//spec:spares NoUncommittedChange: an uncommitted voter set is repeated. The next change waits for the copy, and so for the original too
+//spec:spares InVoterSet: an update of an observer writes the voters unchanged
 func (c *Ctx) UpdateVoter(r *Replica, a Args, _ *Outbox) bool {
 	if !c.mayChange(r) ||
 		!c.Require(InVoterSet, c.VoterSet(r).Has(a.Voter)) {

@@ -1,31 +1,9 @@
 package kraft
 
-// Kind is the API of a message.
+// Kind is the API of a message. One kind, queued, is no API: it marks records that wait in a leader's queue (queue.go).
 type Kind uint32
 
-// APIs of KIP-595 and KIP-630.
-const (
-	Vote Kind = iota + 1
-	BeginQuorumEpoch
-	EndQuorumEpoch
-	Fetch
-	FetchSnapshot
-	numKinds
-
-	// queued is not an API. It marks records that wait in a leader's queue (queue.go).
-	queued = numKinds
-	// LastKind is the last API. Code that covers all APIs counts from Vote to it.
-	LastKind = numKinds - 1
-)
-
-var kindNames = [...]string{"", "Vote", "BeginQuorumEpoch", "EndQuorumEpoch", "Fetch", "FetchSnapshot"}
-
-func (k Kind) String() string {
-	if k == queued {
-		return "Append"
-	}
-	return kindNames[k]
-}
+func (k Kind) String() string { return kindNames[k] }
 
 // Error is the error code of a response.
 type Error uint8
@@ -44,7 +22,7 @@ var errorNames = [...]string{"NONE", "NOT_LEADER_OR_FOLLOWER", "FENCED_LEADER_EP
 
 func (e Error) String() string { return errorNames[e] }
 
-// Msg is a message in flight. Fields that its kind does not use are zero.
+// Msg is a message in flight. Fields that its kind does not use are zero. Recordings have each, unless its tag says otherwise.
 type Msg struct {
 	// Records holds the records of a Fetch response, starting at Offset.
 	Records Log
@@ -87,15 +65,15 @@ type Msg struct {
 	Diverging bool
 	// Late is set if the message is a duplicate or its connection has been closed. It may still arrive, and no
 	// longer keeps the sender from sending another.
-	Late bool
+	Late bool `spec:"unrecorded"`
 	// NewDirectory is set if the sender has a new directory. ToNewDirectory is set if a Vote request is addressed
 	// to the receiver's new directory.
-	NewDirectory, ToNewDirectory bool
+	NewDirectory, ToNewDirectory bool `spec:"unrecorded"`
 	// ToAnyDirectory is set if the sender of a Vote request is static, and so names the receiver by id alone.
-	ToAnyDirectory bool
+	ToAnyDirectory bool `spec:"unrecorded"`
 	// Losses is [Replica.Losses] of the sender of a Fetch request, and its response repeats it. It stands for the
 	// connection: a real replica gets no response to a request that it sent before it lost records.
-	Losses uint32
+	Losses uint32 `spec:"unrecorded"`
 }
 
 // Outbox collects the messages that an action sends.

@@ -1,6 +1,10 @@
 package kraft
 
-import "github.com/quorate/quorate/checker/contract"
+import (
+	"slices"
+
+	"github.com/quorate/quorate/checker/contract"
+)
 
 // actionInfo declares an action.
 type actionInfo struct {
@@ -10,16 +14,57 @@ type actionInfo struct {
 	Kind    Kind // kind of the message that the handler receives
 	Answer  bool // whether that message is a response
 	guards  []Guard
+	sends   Kind
+	budget  contract.Budget
+
+	takesVoter, ofKIP, usesKIP bool
 }
 
-func local(name string, a Action, guards ...Guard) actionInfo {
-	return actionInfo{name: name, local: a, guards: guards}
+// Sends returns the kind of request that an action sends to Args.Dst, or 0.
+func (a ActionID) Sends() Kind { return ActionTable[a].sends }
+
+// TakesVoter reports whether an action has the parameter Args.Voter.
+func (a ActionID) TakesVoter() bool { return ActionTable[a].takesVoter }
+
+// OfKIP reports whether a file kip*.go declares the action.
+func (a ActionID) OfKIP() bool { return ActionTable[a].ofKIP }
+
+// UsesKIP reports whether an action is one of those, calls a function of such a file, or reads one of its switches.
+func (a ActionID) UsesKIP() bool { return ActionTable[a].usesKIP }
+
+// ActionsOfKIPs lists the actions that such files declare.
+func ActionsOfKIPs() (list []ActionID) {
+	for a := range NumReplicaActions {
+		if a.OfKIP() {
+			list = append(list, a)
+		}
+	}
+	return list
 }
 
-const ofRequest, ofResponse = false, true
+// APIs lists the kinds of messages between replicas.
+var APIs = func() (list []Kind) {
+	for k := Vote; k < NumKinds; k++ {
+		if k != queued {
+			list = append(list, k)
+		}
+	}
+	return list
+}()
 
-func handler(name string, h Handler, k Kind, answer bool, guards ...Guard) actionInfo {
-	return actionInfo{name: name, handler: h, Kind: k, Answer: answer, guards: guards}
+// KindNamed returns the API of a name, or 0.
+func KindNamed(name string) Kind {
+	for _, k := range APIs {
+		if kindNames[k] == name {
+			return k
+		}
+	}
+	return 0
+}
+
+// Sender returns the first action that sends the requests of an API.
+func (k Kind) Sender() ActionID {
+	return ActionID(slices.IndexFunc(ActionTable[:], func(t actionInfo) bool { return t.sends == k }))
 }
 
 // String returns the name of the action.
@@ -50,11 +95,11 @@ func (a ActionID) AboutSnapshots() bool {
 		ActionHandleFetchSnapshotRequest, ActionHandleFetchSnapshotResponse:
 		return true
 	}
-	return a.Budget() == budgetSnapshots
+	return a.Budget() == BudgetSnapshots
 }
 
 // Budget returns the budget that an action uses up, 0 if it is free. See also [Model.Counter].
-func (a ActionID) Budget() contract.Budget { return offers[a].budget }
+func (a ActionID) Budget() contract.Budget { return ActionTable[a].budget }
 
 // AboutMembership reports whether an action occurs only in models whose voter set may change.
 func (a ActionID) AboutMembership() bool {
@@ -89,7 +134,7 @@ func (c *Ctx) Take(a ActionID, r *Replica, m *Msg, args Args, out *Outbox) bool 
 	out.Reset()
 	a = a.current(r, &args)
 	c.action = a
-	c.Reached, c.Timer = 0, TimerRuns
+	c.Timer = TimerRuns
 	if t := &ActionTable[a]; t.handler != nil {
 		enabled := t.handler(c, r, m, args, out)
 		c.omitLeader(r, args, out)

@@ -6,47 +6,21 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 )
 
-// Budgets limit how often a model takes the actions that could repeat forever. A new one needs a constant here, an
-// entry in the table below, and a field of [Model].
-const (
-	BudgetRecords contract.Budget = iota + 1
-	BudgetCrashes
-	budgetDisks
-	budgetReads
-	budgetResigns
-	budgetLate
-	budgetSnapshots
-	budgetAdds
-	budgetRemoves
-	budgetUpdates
-	budgetLosses
-	numBudgets
-)
-
-// budgets has the name of each budget in reports, its word in [Model.Constants], and its limit in a model.
-var budgets = [numBudgets]struct {
-	name, word string
-	limit      func(m *Model) uint8
-}{
-	BudgetRecords:   {"client records", "records", func(m *Model) uint8 { return m.Records }},
-	BudgetCrashes:   {"crashes", "crashes", func(m *Model) uint8 { return m.Crashes }},
-	budgetDisks:     {"lost disks", "lost disks", func(m *Model) uint8 { return m.Disks }},
-	budgetReads:     {"reads", "reads", func(m *Model) uint8 { return m.Reads }},
-	budgetResigns:   {"resignations", "resignations", func(m *Model) uint8 { return m.Resigns }},
-	budgetLate:      {"late messages", "late", func(m *Model) uint8 { return m.Late }},
-	budgetSnapshots: {"snapshots", "snapshots", func(m *Model) uint8 { return m.Snapshots }},
-	budgetAdds:      {"voters added", "voters added", func(m *Model) uint8 { return m.Adds }},
-	budgetRemoves:   {"voters removed", "removed", func(m *Model) uint8 { return m.Removes }},
-	budgetUpdates:   {"voters updated", "updated", func(m *Model) uint8 { return m.Updates }},
-	budgetLosses:    {"losses of records", "losses of records", func(m *Model) uint8 { return m.Losses }},
+// budget limits how often a model takes actions that could repeat forever. //spec:budget declares one.
+type budget struct {
+	name, words string // for -set, and for reports
+	ofKIP       bool
+	limit       func(m *Model) *uint8
 }
+
+const numBudgets = contract.Budget(len(budgets))
 
 // numCounters is the number of a state's counters that these budgets may use. Packages live and users need the last.
 const numCounters = contract.MaxBudgets - 1
 
 func (m *Model) usedBudgets() (n int) {
 	for _, b := range budgets[1:] {
-		if b.limit(m) > 0 {
+		if *b.limit(m) > 0 {
 			n++
 		}
 	}
@@ -68,10 +42,10 @@ func (m *Model) counters() (counts [numCounters]contract.Budget) {
 	}
 	free := numCounters - 1
 	for b := contract.Budget(numCounters); b < numBudgets; b++ {
-		for free > 0 && budgets[counts[free]].limit(m) > 0 {
+		for free > 0 && *budgets[counts[free]].limit(m) > 0 {
 			free--
 		}
-		if free > 0 && budgets[b].limit(m) > 0 {
+		if free > 0 && *budgets[b].limit(m) > 0 {
 			counts[free] = b
 		}
 	}
@@ -83,7 +57,7 @@ func (m *Model) budgetInfo() []contract.BudgetInfo {
 	left, counts := m.afterStart(), m.counters()
 	list := []contract.BudgetInfo{{}}
 	for _, b := range counts[1:] {
-		list = append(list, contract.BudgetInfo{Name: budgets[b].name, Limit: budgets[b].limit(&left)})
+		list = append(list, contract.BudgetInfo{Name: budgets[b].words, Limit: *budgets[b].limit(&left)})
 	}
 	return list
 }

@@ -15,27 +15,16 @@ import (
 type Constant = module.Constant[Model]
 
 // Constants lists the constants of every model, in printing order.
-var Constants = []Constant{
+var Constants = slices.Concat([]Constant{
 	module.Text("voters", "1 to 7", func(m *Model) string { return strconv.Itoa(m.Voters) }, resized(func(m *Model) *int { return &m.Voters }, 1)),
 	module.Text("observers", "0 to 6", func(m *Model) string { return strconv.Itoa(m.Observers) }, resized(func(m *Model) *int { return &m.Observers }, 0)),
-	module.Text("pre-vote", "replicas that know pre-votes, as A,B, all or none", func(m *Model) string { return setText(m.PreVote, m.Size()) },
-		func(m *Model, v string) (err error) { m.PreVote, err = parseSet(v, m.Size()); return err }),
 	module.Number("epochs", 1, MaxStarts, func(m *Model) *Epoch { return &m.Epochs }),
-	count("adds", func(m *Model) *uint8 { return &m.Adds }),
-	count("removes", func(m *Model) *uint8 { return &m.Removes }),
-	count("updates", func(m *Model) *uint8 { return &m.Updates }),
+}, declaredConstants(), []Constant{
 	subset("changing", "replicas that may be added, removed and updated", func(m *Model) *Set { return &m.Changing }),
 	choice("begins-static", func(m *Model) *bool { return &m.BeginsStatic }),
-	count("crashes", func(m *Model) *uint8 { return &m.Crashes }),
 	module.Text("stand", "who may stand in each epoch from 1, as A/A,C/all, or any", standText, parseStand),
-	count("records", func(m *Model) *uint8 { return &m.Records }),
-	count("lost-disks", func(m *Model) *uint8 { return &m.Disks }),
 	choice("old-disks", func(m *Model) *bool { return &m.OldDisks }),
 	choice("rejoins", func(m *Model) *bool { return &m.Rejoins }),
-	count("reads", func(m *Model) *uint8 { return &m.Reads }),
-	count("resignations", func(m *Model) *uint8 { return &m.Resigns }),
-	count("late", func(m *Model) *uint8 { return &m.Late }),
-	count("snapshots", func(m *Model) *uint8 { return &m.Snapshots }),
 	module.Number("snapshot-parts", 0, 9, func(m *Model) *uint8 { return &m.Parts }),
 	module.Number("in-flight", 1, contract.MaxMessages, func(m *Model) *int { return &m.InFlight }),
 	kinds("immediate", func(m *Model) *KindSet { return &m.Immediate }),
@@ -57,11 +46,21 @@ var Constants = []Constant{
 	choice("overlap-reads", func(m *Model) *bool { return &m.OverlapReads }),
 	oneOf("start", startNames(), func(m *Model) *Start { return &m.Start }),
 	oneOf("unexcused", Exemptions, func(m *Model) *Exemption { return &m.Unexcused }),
-	count("lost-records", func(m *Model) *uint8 { return &m.Losses }),
 	subset("damaged", "replicas that may lose records", func(m *Model) *Set { return &m.Damaged }),
 	choice("any-in-flight", func(m *Model) *bool { return &m.AnyInFlight }),
 	choice("sets", func(m *Model) *bool { return &m.Sets }),
-	choice("doubts", func(m *Model) *bool { return &m.Doubts }),
+})
+
+// declaredConstants returns a constant for each switch and each budget.
+func declaredConstants() (list []Constant) {
+	for _, f := range features {
+		list = append(list, module.Text(f.name, "replicas, as A,B, all or none, with "+f.words, func(m *Model) string { return setText(*f.replicas(m), m.Size()) },
+			func(m *Model, v string) (err error) { *f.replicas(m), err = parseSet(v, m.Size()); return err }))
+	}
+	for _, b := range budgets[1:] {
+		list = append(list, module.Number(b.name, 0, 255, b.limit))
+	}
+	return list
 }
 
 // oneOf returns a constant whose value is one of some words, or "none" for the empty one.
@@ -92,8 +91,6 @@ func subset(name, doc string, of func(*Model) *Set) Constant {
 	})
 }
 
-func count(name string, of func(*Model) *uint8) Constant { return module.Number(name, 0, 255, of) }
-
 func choice(name string, of func(*Model) *bool) Constant {
 	return module.Text(name, "true or false", func(m *Model) string { return strconv.FormatBool(*of(m)) }, func(m *Model, v string) error {
 		switch v {
@@ -112,16 +109,17 @@ func kinds(name string, of func(*Model) *KindSet) Constant {
 	})
 }
 
-// resized returns a setter for a replica count. If all replicas supported pre-votes before the change, all do
-// afterwards.
+// resized returns a setter for a replica count. If all replicas had a switch before the change, all have it afterwards.
 func resized(of func(*Model) *int, least int) func(*Model, string) error {
 	return func(m *Model, v string) error {
-		all := m.PreVote != 0 && m.PreVote == All(m.Size())
+		before := All(m.Size())
 		if err := module.Number("", least, contract.MaxProcesses, of).Set(m, v); err != nil {
 			return err
 		}
-		if all {
-			m.PreVote = All(m.Size())
+		for _, f := range features {
+			if on := f.replicas(m); *on != 0 && *on == before {
+				*on = All(m.Size())
+			}
 		}
 		return nil
 	}
@@ -156,8 +154,6 @@ func (m *Model) Check() error {
 		return fmt.Errorf("the model allows %d messages in flight, want 1 to %d", m.InFlight, contract.MaxMessages)
 	case m.Size() == contract.MaxProcesses && m.InFlight == contract.MaxMessages:
 		return fmt.Errorf("the model allows %d messages in flight, but with %d replicas the limit is %d", m.InFlight, m.Size(), m.InFlight-1)
-	case m.PreVote&^all != 0:
-		return fmt.Errorf("pre-vote is enabled on %s, but the replicas are %s", m.PreVote, all)
 	case m.Stand != nil && len(m.Stand) < int(m.Epochs):
 		return fmt.Errorf("candidates are listed for %d epochs, but the model has %d", len(m.Stand), m.Epochs)
 	case m.Changing&^all != 0:
@@ -176,6 +172,11 @@ func (m *Model) Check() error {
 		return fmt.Errorf("merge-flush completes a flush in the step that writes, so it cannot be used with slow-flush")
 	case m.MergeFlush && m.Crashes > 0:
 		return fmt.Errorf("merge-flush hides the data that a crash loses, so it cannot be used with %d crashes", m.Crashes)
+	}
+	for _, f := range features {
+		if on := *f.replicas(m); on&^all != 0 {
+			return fmt.Errorf("%s is enabled on %s, but the replicas are %s", f.name, on, all)
+		}
 	}
 	for i, who := range m.Stand {
 		if who&^m.standing() != 0 {
@@ -262,7 +263,7 @@ func (s KindSet) String() string {
 // join lists the names of the kinds.
 func (s KindSet) join(between string) string {
 	var names []string
-	for k := Vote; k < numKinds; k++ {
+	for _, k := range APIs {
 		if s.has(k) {
 			names = append(names, k.String())
 		}
@@ -279,11 +280,11 @@ func parseKinds(v string) (KindSet, error) {
 	}
 	var s KindSet
 	for _, name := range strings.Split(v, ",") {
-		k := slices.Index(kindNames[1:], strings.TrimSpace(name))
-		if k < 0 {
-			return 0, fmt.Errorf("unknown message kind %q; the kinds are %s", name, strings.Join(kindNames[1:], ", "))
+		k := KindNamed(strings.TrimSpace(name))
+		if k == 0 {
+			return 0, fmt.Errorf("unknown message kind %q; the kinds are %s", name, AllKinds.join(", "))
 		}
-		s |= Kinds(Kind(k + 1))
+		s |= Kinds(k)
 	}
 	return s, nil
 }

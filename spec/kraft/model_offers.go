@@ -1,12 +1,8 @@
 package kraft
 
-import "github.com/quorate/quorate/checker/contract"
-
-// offer says how models offer an action. With the zero value, every model offers it to every replica, without
-// parameters and at no cost, and counterexamples show its name.
+// offer says how models offer an action. With the zero value, every model offers it to every replica, with each
+// replica as its recipient or its voter if it has one, and counterexamples show its name.
 type offer struct {
-	// budget loses one unit with each step. Actions may share a budget.
-	budget contract.Budget
 	// condition, if set, selects the models that have the action.
 	condition func(m *Model) bool
 	// params, if set, lists the parameters with which the action is offered to r.
@@ -28,33 +24,27 @@ var offers = [NumActions]offer{
 	ActionSendVoteRequest:      {ordered: true},
 	ActionBecomeLeader:         {ordered: true},
 	ActionSendBeginQuorumEpoch: {ordered: true},
-	ActionCheckQuorumResign:    {budget: budgetResigns, condition: checksQuorum},
-	ActionResign:               {budget: budgetResigns},
-	ActionSkipEpochs:           {budget: budgetResigns, condition: skipsEpochs, params: skips},
+	ActionCheckQuorumResign:    {condition: checksQuorum},
+	ActionSkipEpochs:           {condition: skipsEpochs, params: skips},
 	ActionSendEndQuorumEpoch:   {ordered: true},
 	ActionLeaveResigned:        {ordered: true},
 	ActionAppendLeaderChange:   {ordered: true},
-	ActionAppend:               {budget: BudgetRecords, condition: appendsAtOnce, params: oneRecord},
-	ActionQueueAppend:          {budget: BudgetRecords, condition: queues, params: oneRecord},
+	ActionAppend:               {condition: appendsAtOnce, params: oneRecord},
+	ActionQueueAppend:          {condition: queues, params: oneRecord},
 	ActionWriteQueued:          {ordered: true, condition: queues},
 	ActionFlush:                {ordered: true},
 	ActionSendFetch:            {ordered: true},
-	ActionTakeSnapshot:         {budget: budgetSnapshots, condition: snapshotsAtOnce, params: newSnapshots},
-	ActionBeginSnapshot:        {budget: budgetSnapshots, condition: snapshotsSlowly, params: newSnapshots},
+	ActionTakeSnapshot:         {condition: snapshotsAtOnce, params: newSnapshots},
+	ActionBeginSnapshot:        {condition: snapshotsSlowly, params: newSnapshots},
 	ActionFinishSnapshot:       {ordered: true, condition: snapshotsSlowly},
 	ActionAdvanceLogStart:      {ordered: true, params: logStarts},
 	ActionSendFetchSnapshot:    {ordered: true},
 	ActionInstallSnapshot:      {ordered: true},
 	ActionAbandonSnapshot:      {ordered: true, sentence: "drops what it has received of a snapshot"},
-	ActionAddVoter:             {budget: budgetAdds},
-	ActionRemoveVoter:          {budget: budgetRemoves},
-	ActionUpdateVoter:          {budget: budgetUpdates},
 	ActionUpgradeKRaftVersion:  {condition: beginsStatic, params: twicePerLog},
-	ActionStartRead:            {budget: budgetReads, params: newReads},
+	ActionStartRead:            {params: newReads},
 	ActionServeRead:            {ordered: true},
-	ActionCrash:                {budget: BudgetCrashes},
-	ActionLoseDisk:             {budget: budgetDisks},
-	ActionRestoreOldDisk:       {budget: budgetDisks, condition: restoresDisks},
-	ActionLoseRecords:          {budget: budgetLosses, params: losses},
+	ActionRestoreOldDisk:       {condition: restoresDisks},
+	ActionLoseRecords:          {params: losses},
 	ActionRestart:              {ordered: true},
 }

@@ -22,14 +22,7 @@ type script struct {
 func (s *System) begin(story *[]string) *script {
 	run := &script{System: s}
 	for id := range All(s.model.Size()).ids {
-		v := Version(0)
-		if s.model.PreVote.Has(id) {
-			v = PreVote
-		}
-		if s.model.Doubts {
-			v |= DoubtsDisk
-		}
-		run.all = append(run.all, NewReplica(id, v))
+		run.all = append(run.all, NewReplica(id, s.model.VersionOf(id)))
 	}
 	if s.model.Formed || s.model.Start != "" {
 		run.form()

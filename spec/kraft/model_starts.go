@@ -165,28 +165,19 @@ func (m *Model) checkStart() error {
 	}
 	needs := &m.Start.script().needs
 	var missing []string
-	for _, c := range []struct {
-		name      string
-		has, want int
-	}{
-		{"voters", m.Voters, cmp.Or(needs.Voters, 3)},
-		{"observers", m.Observers, needs.Observers},
-		{"epochs", int(m.Epochs), int(needs.Epochs)},
-		{"adds", int(m.Adds), int(needs.Adds)},
-		{"removes", int(m.Removes), int(needs.Removes)},
-		{"records", int(m.Records), int(needs.Records)},
-		{"lost-disks", int(m.Disks), int(needs.Disks)},
-		{"lost-records", int(m.Losses), int(needs.Losses)},
-		{"reads", int(m.Reads), int(needs.Reads)},
-		{"late", int(m.Late), int(needs.Late)},
-		{"snapshots", int(m.Snapshots), int(needs.Snapshots)},
-		{"snapshot-parts", int(m.Parts), int(needs.Parts)},
-		{"in-flight", m.InFlight, needs.InFlight},
-	} {
-		if c.has < c.want {
-			missing = append(missing, fmt.Sprintf("%s=%d", c.name, c.want))
+	atLeast := func(name string, has, want int) {
+		if has < want {
+			missing = append(missing, fmt.Sprintf("%s=%d", name, want))
 		}
 	}
+	atLeast("voters", m.Voters, cmp.Or(needs.Voters, 3))
+	atLeast("observers", m.Observers, needs.Observers)
+	atLeast("epochs", int(m.Epochs), int(needs.Epochs))
+	for _, b := range budgets[1:] {
+		atLeast(b.name, int(*b.limit(m)), int(*b.limit(needs)))
+	}
+	atLeast("snapshot-parts", int(m.Parts), int(needs.Parts))
+	atLeast("in-flight", m.InFlight, needs.InFlight)
 	switch {
 	case missing != nil:
 		return fmt.Errorf("start=%s needs at least %s", m.Start, strings.Join(missing, ", "))
@@ -199,14 +190,8 @@ func (m *Model) checkStart() error {
 // afterStart returns the model with the budgets that its start leaves.
 func (m *Model) afterStart() Model {
 	left, used := *m, &m.Start.script().needs
-	spend := func(budget *uint8, n uint8) { *budget -= min(*budget, n) }
-	spend(&left.Adds, used.Adds)
-	spend(&left.Removes, used.Removes)
-	spend(&left.Records, used.Records)
-	spend(&left.Disks, used.Disks)
-	spend(&left.Losses, used.Losses)
-	spend(&left.Reads, used.Reads)
-	spend(&left.Late, used.Late)
-	spend(&left.Snapshots, used.Snapshots)
+	for _, b := range budgets[1:] {
+		*b.limit(&left) -= min(*b.limit(m), *b.limit(used))
+	}
 	return left
 }

@@ -3,20 +3,21 @@ package kraft
 import "github.com/quorate/quorate/checker/contract"
 
 // Interchangeable implements contract.Symmetric. It groups the replicas that the model configures identically. It
-// distinguishes voters from observers, and compares Pre-Vote support, use of a variant, and the epochs in which a
+// distinguishes voters from observers, and compares their switches, use of a variant, and the epochs in which a
 // replica may be a candidate.
 func (s *System) Interchangeable() [][]uint8 {
 	m := s.model
 	type part struct {
-		voter, preVote, changed, changing, damaged, leads bool
-		stands                                            uint64 // bit set of the epochs in which the replica may be a candidate
-		scripted                                          ID     // a start gives each replica a part of its own
+		voter, changed, changing, damaged, leads bool
+		version                                  Version
+		stands                                   uint64 // bit set of the epochs in which the replica may be a candidate
+		scripted                                 ID     // a start gives each replica a part of its own
 	}
 	var parts []part
 	var groups [][]uint8
 	for i := range m.Size() {
 		id := ID(i + 1)
-		p := part{voter: m.VoterSet().Has(id), preVote: m.PreVote.Has(id), changed: s.variant.on(id), changing: m.changing().Has(id), leads: m.Formed && id == 1}
+		p := part{voter: m.VoterSet().Has(id), version: m.VersionOf(id), changed: s.variant.on(id), changing: m.changing().Has(id), leads: m.Formed && id == 1}
 		p.damaged = m.damaged().Has(id)
 		if m.Start != "" {
 			p.scripted = id
@@ -58,11 +59,18 @@ func (p renaming) set(s Set) Set {
 	return t
 }
 
-func (p renaming) offsets(by *[MaxReplicas]Offset) [MaxReplicas]Offset {
+// permuted renames an array that has an entry for each replica.
+func permuted[T any](p renaming, by *[MaxReplicas]T) [MaxReplicas]T {
 	to := *by
 	for i := range p {
 		to[p[i]] = by[i]
 	}
+	return to
+}
+
+func (p renaming) fetching(f *Fetching) Fetching {
+	to := *f
+	to.Contents, to.From = p.log(&f.Contents), p.id(f.From)
 	return to
 }
 
@@ -88,26 +96,11 @@ func (p renaming) log(l *Log) Log {
 
 // PermuteProcess implements contract.Symmetric.
 func (s *System) PermuteProcess(perm contract.Perm, r *Replica) Replica {
-	p, to := renaming(perm), *r
-	to.ID, to.Voters = p.id(r.ID), p.set(r.Voters)
-	to.Log, to.Disk = p.log(&r.Log), p.log(&r.Disk)
-	to.End = p.offsets(&r.End)
-	to.Fetching.Contents, to.Fetching.From = p.log(&r.Fetching.Contents), p.id(r.Fetching.From)
-	to.Election, to.Stored = p.election(r.Election), p.election(r.Stored)
-	to.Granted, to.Confirmed = p.set(r.Granted), p.set(r.Confirmed)
-	for i := range p {
-		to.LaterConfirmations[p[i]] = r.LaterConfirmations[i]
-	}
-	return to
+	return renaming(perm).replica(r)
 }
 
 // PermuteMessage implements contract.Symmetric.
-func (s *System) PermuteMessage(perm contract.Perm, m *Msg) Msg {
-	p, to := renaming(perm), *m
-	to.Records = p.log(&m.Records)
-	to.Src, to.Dst, to.Leader = p.id(m.Src), p.id(m.Dst), p.id(m.Leader)
-	return to
-}
+func (s *System) PermuteMessage(perm contract.Perm, m *Msg) Msg { return renaming(perm).message(m) }
 
 // PermuteGhost implements contract.Symmetric. ExposedIn and ChosenIn hold epochs, not replica ids.
 func (s *System) PermuteGhost(perm contract.Perm, g *Ghost) Ghost {
@@ -117,6 +110,6 @@ func (s *System) PermuteGhost(perm contract.Perm, g *Ghost) Ghost {
 	for i := range to.Starts.list[:to.Starts.n] {
 		to.Starts.list[i].Leader = p.id(to.Starts.list[i].Leader)
 	}
-	to.ReadFloor = p.offsets(&g.ReadFloor)
+	to.ReadFloor = permuted(p, &g.ReadFloor)
 	return to
 }

@@ -61,7 +61,7 @@ func sampleStates(m *Model, seed uint64, walks, steps int) []localState {
 				s.Deliver(&replicas[at], &in, &all)
 			} else {
 				seen = append(seen, localState{replicas[at], nil})
-				for b := range numBudgets {
+				for b := range contract.Budget(numCounters) {
 					s.Local(&replicas[at], b, &all)
 				}
 			}
@@ -91,7 +91,7 @@ func stepsOf(s *System, p localState) contract.Steps[Replica, Msg] {
 		s.Deliver(&r, &m, &all)
 		return all
 	}
-	for b := range numBudgets {
+	for b := range contract.Budget(numCounters) {
 		s.Local(&r, b, &all)
 	}
 	return all
@@ -113,7 +113,6 @@ func TestActionsAreLocal(t *testing.T) {
 		rnd := rand.New(rand.NewPCG(2, 0))
 		for _, i := range rnd.Perm(len(places)) {
 			stepsOf(second, places[rnd.IntN(len(places))])
-			second.Ctx.Reached = contract.Props(rnd.Uint64())
 			second.Scratch.n = rnd.IntN(2)
 			if got := stepsOf(second, places[i]); got.Bounded != want[i].Bounded || !slices.Equal(got.List, want[i].List) {
 				require.Equal(t, want[i], got, "%s: %v", name, places[i])

@@ -13,16 +13,6 @@ func CheckOne(r *Replica, g *Ghost) contract.Props { return ViolatedBy(r, g).Fir
 // CheckPair is [ViolatedByPair] for the first 64 properties.
 func CheckPair(a, b *Replica) contract.Props { return ViolatedByPair(a, b).First }
 
-// CheckStep is [Move.Violated] for the first 64 properties, without messages.
-func CheckStep(a ActionID, old, now *Replica) contract.Props {
-	return (&Move{Action: a, Old: old, Now: now}).Violated().First
-}
-
-// CheckSent returns those of the first 64 properties that the messages of a step violate.
-func CheckSent(old, now *Replica, sent []Msg) contract.Props {
-	return VoteOnce.If(grantsWrongly(old, now, sent))
-}
-
 // Observe is [Ghost.Violated] for the first 64 properties, followed by [Ghost.Note], for a step of replica who.
 func (g *Ghost) Observe(q Quorum, replicas []*Replica, who int, old *Replica) contract.Props {
 	bad := g.Violated(q, replicas, old, replicas[who])

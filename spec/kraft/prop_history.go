@@ -246,10 +246,10 @@ func missing(l *Log, epoch Epoch, history, in *Log) bool {
 	return lacks
 }
 
-// outline returns the parts of a replica that the history and invariants read. Keep [Move.changesOutline] in step.
+// outline returns the parts of a replica that the history and invariants read.
 func outline(r *Replica, of contract.Sight) Replica {
 	if of == contract.SightChecked {
-		seen := Replica{Log: r.Log, HighWatermark: r.HighWatermark, LogStart: r.LogStart, Snapshots: r.Snapshots, Voters: r.Voters}
+		seen := checkedVariables(r)
 		if r.Role == Leader {
 			seen.Role, seen.Election.Epoch = Leader, r.Election.Epoch
 		}

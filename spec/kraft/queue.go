@@ -7,6 +7,10 @@ package kraft
 // needs no field for it. It is never lost or duplicated. Only one is queued at a time.
 
 // QueueAppend makes a leader accept records without writing them yet. See RaftClient.prepareAppend.
+//
+//spec:budget Records
+//spec:spares IsLeader: no step changes: only a leader has written a `LeaderChange` in its role, which the next guard requires
+//spec:spares LeaderChangePresent: the queued record may be written before the `LeaderChange`, and serves the commit rule as well
 func (c *Ctx) QueueAppend(r *Replica, _ Args, out *Outbox) bool {
 	if !c.acceptsRecords(r) {
 		return false

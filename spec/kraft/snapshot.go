@@ -14,6 +14,13 @@ package kraft
 // Rules:
 //
 //	Snapshot(r, end) = Snapshot{End: end, Epoch: r.epochBefore(end)}
+//
+//spec:budget Snapshots
+//spec:spares IsUp: no step changes: a stopped replica has no high watermark, so `BelowHighWatermark` refuses
+//spec:breaks SnapshotIsLater LogContiguity snapshot: a snapshot ends before the log starts
+//spec:spares SnapshotInLog: no step changes: `BelowFlushed` implies it
+//spec:breaks BelowHighWatermark SnapshotCommitted snapshot: a snapshot holds an uncommitted record
+//spec:breaks BelowFlushed LogContiguity snapshot-crash: after a crash, the log ends before its snapshot
 func (c *Ctx) TakeSnapshot(r *Replica, a Args, _ *Outbox) bool {
 	if !c.maySnapshot(r, a.SnapshotEnd) {
 		return false
@@ -37,6 +44,14 @@ func (c *Ctx) maySnapshot(r *Replica, end Offset) bool {
 }
 
 // BeginSnapshot is the first half of TakeSnapshot, for a state machine that writes while the replica goes on.
+//
+//spec:budget Snapshots
+//spec:spares NotWriting: a second snapshot replaces the one in progress, which is lost as in a crash
+//spec:spares IsUp: no step changes: nothing is below the unknown high watermark of a stopped replica
+//spec:stalls SnapshotIsLater: a replica keeps writing snapshots that `FinishSnapshot` deletes
+//spec:spares SnapshotInLog: no step changes: the flushed records are a part of the log
+//spec:unmodelled BelowHighWatermark: a real snapshot could hold records that are truncated while it is written. Here `FinishSnapshot` takes the contents, and checks the high watermark again
+//spec:breaks BelowFlushed LogContiguity from-transfer slow-snapshots=true: the finished snapshot is durable before its records are, so after a crash the log ends before it
 func (c *Ctx) BeginSnapshot(r *Replica, a Args, _ *Outbox) bool {
 	if !c.Require(NotWriting, r.SnapshotInProgress == 0) || !c.maySnapshot(r, a.SnapshotEnd) {
 		return false
@@ -52,6 +67,8 @@ func (c *Ctx) BeginSnapshot(r *Replica, a Args, _ *Outbox) bool {
 //
 //	KeepsWritten = keepsWritten, in snapshot.go
 //	Snapshot(r, end) = Snapshot{End: end, Epoch: r.epochBefore(end)}
+//
+//spec:spares IsWriting: the step has no effect: `keepsWritten` is false if no snapshot is in progress
 func (c *Ctx) FinishSnapshot(r *Replica, _ Args, _ *Outbox) bool {
 	if !c.Require(IsWriting, r.SnapshotInProgress > 0) {
 		return false
@@ -74,6 +91,10 @@ func keepsWritten(r *Replica) bool {
 // Rules:
 //
 //	MayStartAt(r, to) = r.Snapshots.endsAt(to)
+//
+//spec:spares IsUp: a stopped replica deletes records, as it could just after a restart: its snapshots are durable
+//spec:spares LogStartIsLater: the log start may be set to its present value. No snapshot ends before that, or after the log
+//spec:breaks SnapshotHeld SnapshotCovers snapshot: records are deleted that no snapshot has
 func (c *Ctx) AdvanceLogStart(r *Replica, a Args, _ *Outbox) bool {
 	to := a.LogStart
 	if !c.Require(IsUp, r.Role != Down) ||
@@ -92,6 +113,11 @@ func (c *Ctx) AdvanceLogStart(r *Replica, a Args, _ *Outbox) bool {
 // Rules:
 //
 //	MayAcknowledge(r) = r.Flushed()
+//
+//spec:spares IsFollower: a prospective voter goes on with its transfer, and ignores the chunks until it follows again
+//spec:spares ToLeader: a follower asks another replica for a chunk, which refuses and names the leader
+//spec:spares IsReceiving: a follower that has all chunks asks for one past the end, is refused, and starts over
+//spec:spares LogFlushed: a follower asks for a chunk before it has flushed. Unlike a fetch, this request acknowledges no record
 func (c *Ctx) SendFetchSnapshot(r *Replica, a Args, out *Outbox) bool {
 	if !c.Require(IsFollower, r.Role == Follower) ||
 		!c.Require(ToLeader, a.Dst == r.Election.Leader) ||
@@ -108,6 +134,12 @@ func (c *Ctx) SendFetchSnapshot(r *Replica, a Args, out *Outbox) bool {
 
 // HandleFetchSnapshotRequest makes a leader return a chunk of a snapshot that it holds. The request does not count
 // as replication progress. See KIP-630 "Response Handling" and KafkaRaftClient.handleFetchSnapshotRequest.
+//
+//spec:stalls IsUp: a stopped replica refuses the request, but names itself as the leader, so the follower keeps to it
+//spec:spares ServesFetch: a resigned leader still serves its snapshot, which is committed and has not changed
+//spec:spares SnapshotHeld: the leader sends a chunk of no snapshot. That does not fit, and ends the transfer just as the error does
+//spec:spares PositionInSnapshot: no step changes: a follower asks only for the position after its chunks, and only while it lacks some
+//spec:spares PartInRange: a chunk may reach past the end of the snapshot. The follower's `PartFits` refuses it
 func (c *Ctx) HandleFetchSnapshotRequest(r *Replica, m *Msg, a Args, out *Outbox) bool {
 	if !c.Require(IsUp, r.Role != Down) {
 		return false
@@ -154,6 +186,15 @@ func (c *Ctx) chunkError(r *Replica, m *Msg, held Snapshot, size int64) Error {
 // HandleFetchSnapshotResponse adds a chunk to those that the follower has. A chunk that does not fit, or a leader
 // that no longer has the snapshot, ends the transfer; the next fetch starts over.
 // KafkaRaftClient.handleFetchSnapshotResponse.
+//
+//spec:spares IsUp: a stopped replica adopts the epoch and the leader of a response. The crash has ended its transfer
+//spec:breaks NotStale ElectionSafety snapshot-transfer stand=any snapshots=1: an old chunk takes a replica back to the epoch of a deposed leader
+//spec:breaks NewerEpoch ElectionSafety snapshot-transfer stand=any snapshots=1 resignations=1: a late refusal of a chunk erases the vote that the follower has cast since
+//spec:spares NamesLeader: a prospective voter returns to its leader when that sends a chunk
+//spec:spares NoError: no step changes: the two errors that get this far end the transfer in any case
+//spec:spares FromLeader: a prospective voter also takes a chunk. Only the leader of its epoch sends any
+//spec:spares IsReceiving: without a transfer no chunk fits, so the follower only notes that it has heard from its leader
+//spec:breaks PartFits CommittedStable snapshot-transfer late=1 epochs=1 stand=A in-flight=2: a duplicated chunk counts twice, so a follower installs a snapshot that it has only half of
 func (c *Ctx) HandleFetchSnapshotResponse(r *Replica, m *Msg, _ Args, _ *Outbox) bool {
 	if !c.Require(IsUp, r.Role != Down) {
 		return false
@@ -198,6 +239,11 @@ func (c *Ctx) HandleFetchSnapshotResponse(r *Replica, m *Msg, _ Args, _ *Outbox)
 //	LogAfterInstall(r) = r.Fetching.Contents
 //	FlushesInstall = true
 //	KeepsOldSnapshots = false
+//
+//spec:spares IsFollower: a prospective voter installs the snapshot that it has received in this epoch. Any other change of role discards it
+//spec:breaks SnapshotReceived CommittedStable snapshot: a follower replaces its log with a snapshot whose contents it does not have
+//spec:breaks SnapshotWanted LeaderCompleteness snapshot-late voters=3 observers=0 epochs=2 stand=A/B snapshots=1 immediate=Vote,BeginQuorumEpoch,FetchSnapshot: a follower replaces a log that a late response has extended past the snapshot, and loses a record that a majority has flushed
+//spec:spares LogFlushed: the snapshot replaces a log with unflushed changes. It replaces the disk too, so none of them remains
 func (c *Ctx) InstallSnapshot(r *Replica, _ Args, _ *Outbox) bool {
 	f := &r.Fetching
 	if !c.Require(IsFollower, r.Role == Follower) ||
@@ -229,6 +275,8 @@ func (c *Ctx) InstallSnapshot(r *Replica, _ Args, _ *Outbox) bool {
 
 // AbandonSnapshot discards a partly received snapshot that is damaged or does not fit on the disk. The replica
 // fetches again, and is redirected again.
+//
+//spec:spares IsReceiving: the step has no effect: there is no transfer to discard
 func (c *Ctx) AbandonSnapshot(r *Replica, _ Args, _ *Outbox) bool {
 	if !c.Require(IsReceiving, r.Fetching.Snapshot.End > 0) {
 		return false

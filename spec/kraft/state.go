@@ -2,80 +2,80 @@ package kraft
 
 import "fmt"
 
-// Replica is the state of one replica. Fields that belong to one role are zero
-// in every other.
+// Replica is the state of one replica. The tag of a variable says how long it lasts: it is constant, durable, lost in a crash
+// (volatile), or zero outside the roles that the tag names. The validator compares each with a recording, unless it is unrecorded.
 type Replica struct {
 	// Log is the log that the process reads and writes.
-	Log Log
+	Log Log `spec:"volatile"`
 	// Disk is the log that remains after a power loss that keeps no unflushed data. A truncation must be flushed too;
 	// until then Disk is longer.
-	Disk Log
+	Disk Log `spec:"durable"`
 
 	// HighWatermark is the first offset not known to be committed, or Unknown. It
 	// is in memory only, and a new leader starts without one.
-	HighWatermark Offset
+	HighWatermark Offset `spec:"volatile"`
 
 	// EpochStart is the end of a leader's log when it was elected.
-	EpochStart Offset
+	EpochStart Offset `spec:"Leader unrecorded"`
 	// End has the log end offset of each other replica, from its last valid fetch, or Unknown.
-	End [MaxReplicas]Offset
+	End [MaxReplicas]Offset `spec:"Leader unrecorded"`
 	// ReadOffset is a leader's high watermark at the start of the current read.
-	ReadOffset Offset
+	ReadOffset Offset `spec:"Leader"`
 
 	// Election is the election state in memory.
-	Election Election
+	Election Election `spec:"volatile"`
 	// Stored is the election state in the quorum-state file.
-	Stored Election
+	Stored Election `spec:"durable"`
 
 	// LogStart is the first offset in the log; earlier records exist only in snapshots.
-	LogStart Offset
+	LogStart Offset `spec:"durable"`
 	// Snapshots is the set of the replica's snapshots. Like the log start, a snapshot is durable as soon as it exists.
-	Snapshots Snapshots
+	Snapshots Snapshots `spec:"durable"`
 	// Fetching is the snapshot that is being received. It is kept only in memory.
-	Fetching Fetching
+	Fetching Fetching `spec:"volatile"`
 
 	// ReadRound is the number of a leader's current or last read in this epoch.
-	ReadRound uint32
+	ReadRound uint32 `spec:"Leader"`
 
 	// ID is the replica's node id, which never changes.
-	ID ID
+	ID ID `spec:"constant"`
 	// Voters is the voter set of the last KRaftVoters record in the log (KIP-853). If the log has no
 	// such record, Voters is empty and the cluster's initial voter set applies.
-	Voters Set
+	Voters Set `spec:"volatile"`
 	// Life counts how often this leader has restarted as leader of the same epoch. Kafka never does that
 	// (KAFKA-10527), so it stays 0.
-	Life uint8
+	Life uint8 `spec:"durable unrecorded"`
 	// NewDirectory is set if the replica has lost its disk and voters are identified by id and directory (KIP-853).
 	// The replica is then not a voter of any set that lists its first directory (directories.go).
-	NewDirectory bool
+	NewDirectory bool `spec:"durable"`
 	// Version has the features of the replica's software.
-	Version Version
+	Version Version `spec:"constant unrecorded"`
 	// Role is the replica's role in its epoch, or Down.
-	Role Role
+	Role Role `spec:"volatile"`
 	// Granted holds the voters that granted a nominee their vote or pre-vote.
-	Granted Set
+	Granted Set `spec:"Prospective Candidate unrecorded"`
 	// HasFetched is set once a follower has received a fetch response from its leader in this epoch.
-	HasFetched bool
+	HasFetched bool `spec:"Follower unrecorded"`
 	// LeaderChangeWritten is set once a leader has written the first record of its epoch.
-	LeaderChangeWritten bool
+	LeaderChangeWritten bool `spec:"Leader unrecorded"`
 	// Reading is set while a leader has a read in progress.
-	Reading bool
+	Reading bool `spec:"Leader unrecorded"`
 	// Confirmed holds the voters that have confirmed that read.
-	Confirmed Set
+	Confirmed Set `spec:"Leader unrecorded"`
 	// LaterConfirmations counts, for each replica, how many of the pending reads after the first it has confirmed. A voter
 	// that confirms a read also confirms the earlier ones, and the leader has confirmed all.
-	LaterConfirmations [MaxReplicas]uint8
+	LaterConfirmations [MaxReplicas]uint8 `spec:"Leader unrecorded"`
 
 	// SnapshotInProgress is the end of a snapshot that the replica has begun to write, or 0. A crash discards it.
-	SnapshotInProgress Offset
+	SnapshotInProgress Offset `spec:"volatile unrecorded"`
 
 	// Floor is durable, and is set while the replica may lack records that it has acknowledged (ext_floor.go).
-	Floor Position
+	Floor Position `spec:"durable"`
 	// Losses counts such losses, for [Msg.Losses].
-	Losses uint32
+	Losses uint32 `spec:"durable unrecorded"`
 
 	// FormerEnd is not part of the protocol. Only Kafka's [StaleVoterSet] sets it, to the log end before a truncation.
-	FormerEnd Offset
+	FormerEnd Offset `spec:"durable unrecorded"`
 }
 
 // Election holds the contents of the quorum-state file (KIP-595; ElectionState).
@@ -111,14 +111,8 @@ func (r Role) String() string {
 	return roleNames[r]
 }
 
-// Version describes the features of a replica's software.
+// Version is the set of switches that a replica's software has. A mixed cluster has replicas with and without one.
 type Version uint16
-
-// PreVote marks software that requests pre-votes before it raises the epoch (KIP-996, Kafka 4.0).
-const PreVote Version = 1
-
-// DoubtsDisk marks software whose new voters take a floor (ext_newvoter.go). Kafka lacks it.
-const DoubtsDisk Version = 2
 
 // Position is the end of a log: its end offset, and the epoch of its last record. The zero value is that of an empty
 // log.

@@ -1,7 +1,10 @@
 package kraft
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/checker/contract"
 )
@@ -13,12 +16,7 @@ func (s *System) Because(property int, old, now []*Replica, before, after *Ghost
 	var list []string
 	say := func(format string, args ...any) { list = append(list, fmt.Sprintf(format, args...)) }
 	if property >= len(Properties) {
-		for _, r := range now {
-			if ViolatedBy(r, after).Has(property) {
-				say("%s violates it, with the log %s and the high watermark %s", r.ID, r.Log.String(), offsetText(r.HighWatermark))
-			}
-		}
-		return list
+		return becauseOfVariables(property, old, now, after)
 	}
 	if Properties[property].Kind == contract.Invariant {
 		for i, r := range now {
@@ -36,6 +34,32 @@ func (s *System) Because(property int, old, now []*Replica, before, after *Ghost
 	for i := range old {
 		if *old[i] != *now[i] {
 			becauseOfStep(p, old[i], now[i], before, say)
+		}
+	}
+	return list
+}
+
+// becauseOfVariables explains a property that has no words of its own, by the values that its formula reads.
+func becauseOfVariables(property int, old, now []*Replica, g *Ghost) (list []string) {
+	p := &AllProperties[property]
+	values := func(r *Replica) string {
+		var texts []string
+		for _, v := range replicaVariables {
+			if slices.Contains(variablesRead[p.Name], v.field.Name) {
+				texts = append(texts, fmt.Sprintf("%s = %+v", v.name, replicaVariables.value(v.name, r)))
+			}
+		}
+		return cmp.Or(strings.Join(texts, ", "), "no variable that the property reads")
+	}
+	for i, r := range now {
+		differs := func(other *Replica) bool { return other != r && ViolatedByPair(r, other).Has(property) }
+		switch {
+		case p.Kind != contract.Invariant && *old[i] != *r:
+			list = append(list, fmt.Sprintf("%s had %s, and now has %s", r.ID, values(old[i]), values(r)))
+		case ViolatedBy(r, g).Has(property):
+			list = append(list, fmt.Sprintf("%s has %s, and the exposed records are %s", r.ID, values(r), g.Exposed.String()))
+		case slices.ContainsFunc(now, differs):
+			list = append(list, fmt.Sprintf("%s has %s", r.ID, values(r)))
 		}
 	}
 	return list
@@ -107,9 +131,7 @@ func becauseOf(p contract.Props, r *Replica, g *Ghost, say func(string, ...any))
 // becauseOfSnapshot names the snapshots that violate p.
 func becauseOfSnapshot(p contract.Props, r *Replica, g *Ghost, say func(string, ...any)) {
 	for _, s := range r.Snapshots.All() {
-		one := *r
-		one.Snapshots.set([]Snapshot{s})
-		if checkSnapshots(&one, g)&p == 0 {
+		if violatedBySnapshot(r, s, g).First&p == 0 {
 			continue
 		}
 		switch p {

@@ -11,9 +11,12 @@ import (
 func FormatStep(m *Model, who int, i contract.Instance) string {
 	a, args := StepOf(i)
 	with := ""
-	switch a {
-	case ActionSendVoteRequest, ActionSendBeginQuorumEpoch, ActionSendEndQuorumEpoch, ActionSendFetch, ActionSendFetchSnapshot:
+	if a.Sends() != 0 {
 		with = "to " + args.Dst.String()
+	} else if a.TakesVoter() {
+		with = args.Voter.String()
+	}
+	switch a {
 	case ActionFlush:
 		with = fmt.Sprintf("up to %d", args.UpTo)
 	case ActionTakeSnapshot, ActionBeginSnapshot, ActionFinishSnapshot:
@@ -34,8 +37,6 @@ func FormatStep(m *Model, who int, i contract.Instance) string {
 		} else {
 			with = fmt.Sprintf("%d records", args.Records)
 		}
-	case ActionAddVoter, ActionRemoveVoter, ActionUpdateVoter:
-		with = args.Voter.String()
 	case ActionRestoreOldDisk:
 		with = fmt.Sprintf("up to %d", args.Remaining)
 	case ActionLoseRecords:
@@ -125,6 +126,10 @@ func Describe(r *Replica) []contract.Field {
 	fields.Add("snapshots", r.Snapshots.String(), len(r.Snapshots.All()) > 0)
 	fields.Add("writing", offsetText(r.SnapshotInProgress), r.SnapshotInProgress > 0)
 	fields.Add("fetching", r.Fetching.String(), r.Fetching.Snapshot.End > 0)
+	for i := range NamedVariables {
+		text := NamedVariables[i].text(r)
+		fields.Add(NamedVariables[i].Name, text, text != "")
+	}
 	if r.Role == Leader {
 		var ends []string
 		for i, e := range r.End {
@@ -170,6 +175,11 @@ func (m *Msg) String() string {
 		fmt.Fprintf(&b, " for offset %s: diverging epoch %d ends at %d", offsetText(m.Offset), m.DivergingEpoch, m.DivergingEnd)
 	case m.Kind == Fetch:
 		fmt.Fprintf(&b, " from %d: %s high watermark %s", m.Offset, m.Records.String(), offsetText(m.HighWatermark))
+	}
+	for i := range NamedFields {
+		if text := NamedFields[i].text(m); text != "" {
+			fmt.Fprintf(&b, " %s %s", NamedFields[i].Name, text)
+		}
 	}
 	if m.Response && m.Leader != Nobody {
 		fmt.Fprintf(&b, " leader %s", m.Leader)

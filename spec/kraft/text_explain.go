@@ -72,8 +72,8 @@ func (s *System) Unoffered(action contract.ActionID) string {
 	m := s.model
 	a := ActionID(action)
 	left := m.afterStart()
-	if b := a.Budget(); b != 0 && budgets[b].limit(&left) == 0 && !(a == ActionResign && m.Dynamic()) {
-		return "the model allows no " + budgets[b].name
+	if b := a.Budget(); b != 0 && *budgets[b].limit(&left) == 0 && !(a == ActionResign && m.Dynamic()) {
+		return "the model allows no " + budgets[b].words
 	}
 	switch {
 	case m.Snapshots == 0 && a.AboutSnapshots():
@@ -87,7 +87,7 @@ func (s *System) Unoffered(action contract.ActionID) string {
 	case a == ActionUpgradeKRaftVersion && !m.BeginsStatic:
 		return "the model has no upgrade of kraft.version (begins-static)"
 	case !offers[a].offeredIn(m):
-		return "the model does not satisfy the condition in the action's entry in ActionTable"
+		return "the model does not satisfy the condition in the action's entry in model_offers.go"
 	case a == ActionRestart && m.Crashes == 0 && m.Disks == 0 && m.Losses == 0:
 		return "nothing crashes in the model"
 	case a == ActionRestart && !m.StaysDown:

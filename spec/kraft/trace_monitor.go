@@ -10,6 +10,8 @@ type Monitor struct {
 	// watermark. Before that, a message may still carry a high watermark that was exposed before the history began,
 	// and a log may have changes of the voters that were committed then.
 	resumedIn Epoch
+	// skipped holds the properties that need the beginning of the run, if the history lacks it.
+	skipped contract.PropSet
 	// committed has, for each replica, the last long list of snapshots that were all whole and committed. They
 	// stay so, since the exposed records only grow.
 	committed [MaxReplicas]*[]Snapshot
@@ -22,6 +24,7 @@ func NewMonitor() Monitor { return Monitor{Ghost: NewLargeGhost()} }
 func (m *Monitor) Resume(replicas []*Replica) {
 	m.Ghost.Resume(replicas)
 	clear(m.committed[:])
+	m.skipped = NeedBeginning
 	for _, r := range replicas {
 		m.resumedIn = max(m.resumedIn, r.Election.Epoch)
 	}
@@ -54,7 +57,7 @@ func (m *Monitor) Step(move *Move, cut *Cut) contract.PropSet {
 			}
 		}
 	}
-	return bad
+	return bad.Without(m.skipped)
 }
 
 // checkHistory updates the history, and checks each replica whose verdict may have changed.
@@ -82,14 +85,15 @@ func (m *Monitor) checkHistory(move *Move, cut *Cut, changed bool) (bad contract
 
 // violatedBy returns the same as [ViolatedBy], without a look-up for each snapshot of a correct replica.
 func (m *Monitor) violatedBy(r *Replica) contract.PropSet {
-	if r.Snapshots.more == nil || !m.snapshotsCommitted(r) {
+	const known = 3 // the formulas of single snapshots that this shortcut decides
+	if snapshotFormulas > known || r.Snapshots.more == nil || !m.snapshotsCommitted(r) {
 		return ViolatedBy(r, &m.Ghost)
 	}
 	// Committed snapshots fit every log that has the exposed records from their first end to their last.
 	if r.Snapshots.First().End < max(r.LogStart, 1) || CommonPrefix(&r.Log, &m.Exposed) < r.Snapshots.Latest().End {
 		return ViolatedBy(r, &m.Ghost)
 	}
-	return checkLog(r, &m.Ghost)
+	return violatedByReplica(r, &m.Ghost)
 }
 
 // snapshotsCommitted reports whether all of a long list of snapshots are whole and committed. It checks only the new ones.
@@ -120,9 +124,5 @@ func (m *Move) changesOutline() bool {
 	case ActionCrash, ActionLoseRecords, ActionHandleFetchResponse, ActionInstallSnapshot:
 		return true // they can replace records without moving the log's end
 	}
-	old, now := m.Old, m.Now
-	log := old.Log.End() != now.Log.End() || old.HighWatermark != now.HighWatermark || old.Voters != now.Voters
-	snapshots := old.LogStart != now.LogStart || !old.Snapshots.Same(&now.Snapshots)
-	election := old.Role != now.Role || old.Election != now.Election
-	return log || snapshots || election
+	return m.Old.Role != m.Now.Role || m.Old.Election != m.Now.Election || checkedVariablesDiffer(m.Old, m.Now)
 }

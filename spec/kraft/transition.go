@@ -1,14 +1,5 @@
 package kraft
 
-// leaveRole clears the fields that belong to the current role.
-func leaveRole(r *Replica) {
-	r.EpochStart, r.End, r.LeaderChangeWritten = 0, [MaxReplicas]Offset{}, false
-	r.Granted = 0
-	r.HasFetched = false
-	r.Reading, r.ReadRound, r.ReadOffset = false, 0, 0
-	r.Confirmed, r.LaterConfirmations = 0, [MaxReplicas]uint8{}
-}
-
 // elect changes the replica's election state, durably before anything is sent (KIP-595;
 // QuorumState.durableTransitionTo).
 //

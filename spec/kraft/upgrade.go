@@ -14,6 +14,10 @@ package kraft
 //
 //	MayUpgrade(r) = r.Voters == 0
 //	UpgradedVoters(c, _) = c.Voters
+//
+//spec:spares IsLeader: no step changes: a replica that does not lead fails `LeaderChangePresent`
+//spec:spares LeaderChangePresent: the upgrade may be the first batch of its epoch. It has the same voters, so no majority changes
+//spec:breaks IsStatic QuorumOverlap to-dynamic-shrink: a second upgrade restores the configured voters, which may differ from the present ones by several
 func (c *Ctx) UpgradeKRaftVersion(r *Replica, _ Args, _ *Outbox) bool {
 	if !c.Require(IsLeader, r.Role == Leader) ||
 		!c.Require(LeaderChangePresent, r.LeaderChangeWritten) ||

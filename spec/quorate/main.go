@@ -11,5 +11,5 @@ import (
 )
 
 func main() {
-	(&command.Program{Name: "quorate", Short: "Explore executable specifications", Modules: audit.Modules, Suite: audit.Suite, Nearby: "make nearby"}).Main()
+	(&command.Program{Name: "quorate", Short: "Explore executable specifications", Modules: audit.Modules, Suite: audit.Suite, Audit: audit.NewReasons, Nearby: "make nearby"}).Main()
 }

@@ -79,13 +79,8 @@ func (n *node) inbound(l *logline.Entry, rest string) error {
 // observed reports whether another node has only been an observer so far.
 func (n *node) observed(id int32) bool { return len(n.everVoters) > 0 && !n.everVoters[id] }
 
-var kinds = map[string]kraft.Kind{
-	event.Vote: kraft.Vote, event.Fetch: kraft.Fetch, event.FetchSnapshot: kraft.FetchSnapshot,
-	event.BeginQuorumEpoch: kraft.BeginQuorumEpoch, event.EndQuorumEpoch: kraft.EndQuorumEpoch,
-}
-
 func actionOf(m *event.Message) kraft.ActionID {
-	return kraft.HandlerOf(&kraft.Msg{Kind: kinds[m.Kind], Response: m.Response})
+	return kraft.HandlerOf(&kraft.Msg{Kind: kraft.KindNamed(m.Kind), Response: m.Response})
 }
 
 func (n *node) respond(l *logline.Entry, rest string) error {
@@ -234,7 +229,7 @@ func (n *node) send(l *logline.Entry, rest string) error {
 	if env.msg.Response {
 		return l.Fail("unexpected %s in a request", env.class)
 	}
-	e, err := n.begin(l, step.SendActions[env.msg.Kind])
+	e, err := n.begin(l, step.SendAction(env.msg.Kind))
 	if err != nil {
 		return err
 	}

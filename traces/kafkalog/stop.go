@@ -117,7 +117,7 @@ func findUnlogged(nodes map[int32]*node, clocks skews, order []content, got map[
 				continue
 			}
 			if at := missing(c.from, c.to, r.when, r.events[0]); at != nil {
-				e, m := nodes[c.from].addLast(at, step.SendActions[c.kind]), r.env.msg
+				e, m := nodes[c.from].addLast(at, step.SendAction(c.kind)), r.env.msg
 				m.Conn, m.Correlation = event.Conn{From: nodes[c.from].replica(at.inc), To: nodes[c.to].replica(r.inc), Inc: at.inc, N: 1}, math.MaxInt32
 				e.Send = []event.Message{m}
 				name(r, m.Conn, m.Correlation)

@@ -64,7 +64,7 @@ type bugTrials struct {
 }
 
 func newBugTrials() *bugTrials {
-	mutations := slices.Clone(models.Mutations)
+	mutations := slices.DeleteFunc(slices.Clone(models.Mutations), func(mu kraft.Mutation) bool { return models.IsOfKIP(&mu) })
 	for _, m := range live.LivenessMutations {
 		mutations = append(mutations, m.Mutation)
 	}

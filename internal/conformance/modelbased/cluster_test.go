@@ -417,8 +417,9 @@ func (c *cluster) act(n *member, a action, incoming *wire, args kraft.Args) erro
 	if !c.specify(n, id, &next, m, args) {
 		return fmt.Errorf("%v takes %s, which the specification does not let it, as %s", n.id, id, text(&n.spec))
 	}
+	move := kraft.Move{Action: id, Old: &n.spec, Now: &next, Received: m, Sent: c.out.Messages()}
+	c.coverage.goals = c.coverage.goals.Or(move.Reached())
 	n.spec = next
-	c.coverage.goals.First |= c.ctx.Reached
 	if d := differ(&next, &a.event.State); d != "" {
 		return fmt.Errorf("%v after %s: %s", n.id, id, d)
 	}

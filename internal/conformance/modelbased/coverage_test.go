@@ -60,12 +60,12 @@ func (c *cluster) provoke(done map[kraft.Replica]bool) error {
 
 // argsOf returns the parameters with which a local action is tried, or nil for an action of a timer or the environment.
 func (c *cluster) argsOf(n *member, a kraft.ActionID) (list []kraft.Args) {
-	switch a {
-	case kraft.ActionSendVoteRequest, kraft.ActionSendBeginQuorumEpoch, kraft.ActionSendEndQuorumEpoch, kraft.ActionSendFetch,
-		kraft.ActionSendFetchSnapshot, kraft.ActionAddVoter, kraft.ActionRemoveVoter, kraft.ActionUpdateVoter:
+	if (a.Sends() != 0 || a.TakesVoter()) && !a.OfKIP() {
 		for _, other := range c.members {
 			list = append(list, kraft.Args{Dst: other.id, Voter: other.id})
 		}
+	}
+	switch a {
 	case kraft.ActionTakeSnapshot, kraft.ActionAdvanceLogStart:
 		for end := range n.spec.Log.End() + 1 {
 			list = append(list, kraft.Args{SnapshotEnd: end + 1, LogStart: end + 1})
@@ -169,6 +169,9 @@ func (v *coverage) checkGuards(t *testing.T) {
 	for a := range kraft.RecordedActions {
 		for _, g := range kraft.GuardsOf(a) {
 			name, counts := a.String()+"."+g.String(), v.guards.Counts[a][g]
+			if a.UsesKIP() && counts[0] == 0 { // the guard may need the KIP, which these walks do not enable
+				continue
+			}
 			isExcused := slices.Contains(excused, name) || slices.Contains(excused, g.String())
 			assert.Equal(t, !slices.Contains(neverAllow, name), counts[1] > 0, "whether %s has allowed something", name)
 			assert.Equal(t, !isExcused, counts[0] > 0 || v.refused[a][g], "whether %s has refused something", name)
@@ -186,7 +189,7 @@ const ofPrograms = "AnswerPipelined"
 func (v *coverage) checkGoals(t *testing.T) {
 	reached, all := map[kraft.Concern]int{}, map[kraft.Concern]int{}
 	for i, p := range kraft.AllProperties {
-		if p.Kind != contract.Sometimes || p.Name == unreachable || p.Name == ofPrograms {
+		if p.Kind != contract.Sometimes || p.Name == unreachable || p.Name == ofPrograms || kraft.IsOfKIP(p.Name) {
 			continue
 		}
 		subject := kraft.ConcernOfProperty(1 << i)

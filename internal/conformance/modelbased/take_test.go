@@ -252,9 +252,10 @@ func (c *cluster) perform(n *member, s *modelbased.Step, message int32) ([]done,
 	if s.Action.Handles() {
 		return c.deliver(n, s, c.find(message))
 	}
-	switch s.Action {
-	case kraft.ActionSendVoteRequest, kraft.ActionSendBeginQuorumEpoch, kraft.ActionSendEndQuorumEpoch, kraft.ActionSendFetch, kraft.ActionSendFetchSnapshot:
+	if s.Action.Sends() != 0 {
 		return c.release(n, s.Action, &c.g.Messages[s.Sends[0]])
+	}
+	switch s.Action {
 	case kraft.ActionBecomeProspective, kraft.ActionBecomeCandidate, kraft.ActionAbandonPreVote, kraft.ActionLeaveResigned, kraft.ActionCheckQuorumResign:
 		return c.fire(n, s.Action)
 	case kraft.ActionFlush:

@@ -23,6 +23,8 @@ const (
 	messagesPerState = 4
 	// One walk in longWalks has large jumps of epochs and offsets.
 	longWalks = 16
+	// One walk in walksPerKIP enables the KIPs. The others draw nothing for them, and so stay the same. It is prime to the sizes of quorums.
+	walksPerKIP = 5
 	// maxDirectoryReplicas limits quorums with lost disks, whose sets of nodes have twice as many bits.
 	maxDirectoryReplicas = 5
 )
@@ -52,6 +54,8 @@ type walk struct {
 	long    bool
 	replica kraft.Replica
 	weights [kraft.NumActions]float64
+	// kinds lists the kinds of messages that may arrive.
+	kinds []kraft.Kind
 	// chunkEpoch is the epoch in which the replica last accepted a chunk of a snapshot.
 	chunkEpoch kraft.Epoch
 	// queued holds the messages that the replica has sent to itself.
@@ -68,7 +72,11 @@ func newWalk(t *logic.Theory, v kraft.Variant, r *Refinement, seed, number uint6
 	if v.Kafka != nil {
 		v.Kafka.Limit(m)
 	}
-	return &walk{watcher: newWatcher(t, m, v, r), random: random, long: random.IntN(longWalks) == 0}
+	if number%walksPerKIP == 1 && v.Kafka == nil {
+		m.EnableKIPs(1, func() kraft.Set { return kraft.Set(random.IntN(1 << m.Size())) })
+	}
+	kinds := slices.DeleteFunc(slices.Clone(kraft.APIs), func(k kraft.Kind) bool { return k.Sender().OfKIP() && !m.HasKIP() })
+	return &walk{watcher: newWatcher(t, m, v, r), kinds: kinds, random: random, long: random.IntN(longWalks) == 0}
 }
 
 func generate(ctx context.Context, t *logic.Theory, v kraft.Variant, limits Limits) *Refinement {
@@ -138,8 +146,12 @@ func (w *walk) run() {
 	}()
 	m := w.Model()
 	id := kraft.ID(1 + w.random.IntN(m.Size()))
-	w.replica = kraft.NewLargeReplica(id, kraft.PreVote*kraft.Version(logic.Truth(m.PreVote.Has(id))))
+	w.replica = kraft.NewLargeReplica(id, m.VersionOf(id))
 	for a := range w.weights {
+		if kraft.ActionID(a).OfKIP() {
+			w.weights[a] = 1
+			continue
+		}
 		w.weights[a] = []float64{0.3, 1, 1, 3}[w.random.IntN(4)]
 		if slices.Contains(rare, kraft.ActionID(a)) {
 			w.weights[a] /= 8

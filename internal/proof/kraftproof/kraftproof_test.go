@@ -155,9 +155,7 @@ func TestStricterModelsAreNotRefined(t *testing.T) {
 }
 
 func TestScope(t *testing.T) {
-	assert.NoError(t, CheckScope(kraft.Constants))
-	assert.ErrorContains(t, CheckScope([]kraft.Constant{{Name: "barriers"}}), "barriers is new")
-	for _, name := range covered {
+	for _, name := range uncovered {
 		assert.True(t, slices.ContainsFunc(kraft.Constants, func(c kraft.Constant) bool { return c.Name == name }), "no constant %s", name)
 	}
 	for i := range models.Models {

@@ -1,6 +1,8 @@
 package kraftproof
 
 import (
+	"cmp"
+
 	"github.com/quorate/quorate/spec/kraft"
 )
 
@@ -42,7 +44,21 @@ func (w *walk) message() kraft.Msg {
 	} else {
 		w.fillRequest(&m)
 	}
+	if w.Model().HasKIP() {
+		w.fillNamed(&m)
+	}
 	return m
+}
+
+// fillNamed gives small random values to the fields that recordings have by name.
+func (w *walk) fillNamed(m *kraft.Msg) {
+	size := w.Model().Size()
+	for _, f := range kraft.NamedFields {
+		values := cmp.Or(map[string]int{"Set": 1 << size, "ID": size + 1, "bool": 2}[f.Type], 4)
+		for i := range min(f.Len(), size) {
+			f.Set(m, i, int64(w.random.IntN(values)))
+		}
+	}
 }
 
 // isFetch reports whether only a leader serves a kind of request.
@@ -52,7 +68,7 @@ func isFetch(k kraft.Kind) bool { return k == kraft.Fetch || k == kraft.FetchSna
 func (w *walk) kind() (k kraft.Kind, response bool) {
 	switch r := &w.replica; {
 	case w.oneIn(3):
-		return kraft.Vote + kraft.Kind(w.random.IntN(int(kraft.LastKind))), w.oneIn(2)
+		return w.kinds[w.random.IntN(len(w.kinds))], w.oneIn(2)
 	case w.oneIn(8):
 		return kraft.Vote, false
 	case r.Role == kraft.Prospective || r.Role == kraft.Candidate:

@@ -9,36 +9,17 @@ import (
 	"github.com/quorate/quorate/spec/kraft/models"
 )
 
-// covered lists the constants that may have any value in a model that the proof covers.
-var covered = []string{
-	"voters", "observers", "pre-vote", "epochs", "stand", "records", "crashes", "reads", "resignations", "late",
-	"adds", "removes", "updates", "changing", "begins-static", "snapshots", "snapshot-parts",
-	"in-flight", "immediate", "silent", "formed", "merge-flush", "slow-flush", "queue", "stays-down",
-	"bootstrap", "check-quorum", "park", "pipeline", "rejoins", "settles", "omits-leader", "skips-epochs",
-	"asks-others", "slow-snapshots", "overlap-reads", "start", "lost-records", "damaged", "any-in-flight", "sets",
-}
-
-// uncovered lists the other constants. A model that sets one is usually outside the proof.
+// uncovered lists the constants that put a model outside the proof, as a rule. Refinement checks the models of all others,
+// and so those of a new constant.
 var uncovered = []string{"lost-disks", "old-disks", "unexcused", "doubts"}
 
-// CheckScope refuses a constant that is in neither list. Refinement would otherwise skip its models unnoticed.
-func CheckScope(constants []kraft.Constant) error {
-	for _, c := range constants {
-		if !slices.Contains(covered, c.Name) && !slices.Contains(uncovered, c.Name) {
-			return fmt.Errorf("the constant %s is new: add it to covered in internal/proof/kraftproof/scope.go, "+
-				"or to uncovered if the proof does not apply to its models", c.Name)
-		}
-	}
-	return nil
-}
-
 // OutOfScope returns the settings of a model that the proof does not cover, such as "old-disks=true".
-// A model is in scope if there are none. A new constant is uncovered until it is added to the list.
+// A model is in scope if there are none.
 func OutOfScope(m *kraft.Model) []string {
 	var settings []string
 	for _, c := range kraft.Constants {
 		value := c.Get(m)
-		if !slices.Contains(covered, c.Name) && value != c.Get(&kraft.Model{}) && !(c.Name == "lost-disks" && replacesDirectory(m)) {
+		if slices.Contains(uncovered, c.Name) && value != c.Get(&kraft.Model{}) && !(c.Name == "lost-disks" && replacesDirectory(m)) {
 			settings = append(settings, c.Name+"="+value)
 		}
 	}

@@ -21,7 +21,7 @@ type Checker func(move *kraft.Move, replicas []*kraft.Replica) []string
 // that is exempt. An exemption that is not needed is an error too.
 func Test(t *testing.T, newChecker func() Checker, exempt ...string) {
 	for _, p := range kraft.AllProperties {
-		if p.Kind == contract.Sometimes {
+		if p.Kind == contract.Sometimes || kraft.IsOfKIP(p.Name) { // a KIP's are evaluated by the same generated calls
 			continue
 		}
 		t.Run(p.Name, func(t *testing.T) {

@@ -63,7 +63,7 @@ func (g *goals) expected(campaign bool) (keys []string) {
 const floorGoals = "FloorReached FloorLowered VotedWithFloor"
 
 var electionGoals = &goals{
-	module: "election", properties: kraft.AllProperties,
+	module: "election", properties: kraft.WithoutKIPs(),
 	rare: []string{
 		"CandidateRestarted", "ChangeTakenBack", "DivergenceFound", "ElectedFromOutside", "EpochLearnedFromResignation",
 		"EpochLearnedFromVote", "LeaderReplaced", "LogTruncated", "OutsiderVoted", "SnapshotGone", "SnapshotInstalledOnDiverged",

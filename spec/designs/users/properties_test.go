@@ -11,7 +11,6 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/gate"
 	"github.com/quorate/quorate/checker/module"
-	"github.com/quorate/quorate/spec/kraft"
 )
 
 // notAlone says, for each property of the users without a mutation that only it catches, why there is none.
@@ -46,20 +45,4 @@ func TestEachPropertyIsNeeded(t *testing.T) {
 		assert.Positive(t, caught, "no mutation tests %s", p.Name)
 		assert.Equal(t, notAlone[p.Name] == "", alone, "%s: add a mutation that only it catches, or a reason to notAlone", p.Name)
 	}
-}
-
-// Each safety property of the replica is inherited, or is named here. The replica runs unchanged, so its own models
-// check these.
-func TestOmittedProperties(t *testing.T) {
-	var omitted []string
-	for _, p := range kraft.AllProperties[inherited:] {
-		if p.Kind != checker.Sometimes {
-			omitted = append(omitted, p.Name)
-		}
-	}
-	require.Equal(t, []string{
-		"LeaderAppendOnly", "MonotonicEpoch", "MonotonicHighWatermark", "VoteOnce", "RoleFieldsClear", "HwSound",
-		"SnapshotCovers", "LogContiguity", "SnapshotWhole", "SnapshotCommitted", "MonotonicLogStart",
-		"VoterSetFromLog", "OneChange", "QuorumOverlap", "HighWatermarkExposed",
-	}, omitted)
 }

@@ -1,8 +1,9 @@
 // Package guards says why each guard of the specification is there. A [Row] names a counterexample that the guard
 // prevents, or gives a reason why there is none.
 //
-// docs/protocol.md shows the rows under their actions, and docs/without.md has the counterexamples. The tests of
-// package audit require a row for each guard, find each counterexample again, and try to refute each reason.
+// docs/protocol.md shows the rows under their actions, and docs/without.md has the counterexamples. Package audit
+// requires a row for each guard, finds each counterexample again, and tries to refute each reason. The rows of the replica are
+// written in the comments of its actions.
 package guards
 
 import (
@@ -23,10 +24,28 @@ type Row struct {
 	Progress bool
 	// Unmodelled is set if the guard may well be needed, but no model has the case that would show it.
 	Unmodelled bool
+	// Shared is set if the row claims nothing, and refers to another action.
+	Shared bool
 }
 
 // HasStory reports whether the row names a counterexample. Otherwise its text is a reason.
 func (r Row) HasStory() bool { return r.Model != "" }
+
+// HasReason reports whether the row claims that no outcome needs the guard.
+func (r Row) HasReason() bool { return !r.HasStory() && !r.Shared }
+
+// VerdictIn is Verdict for the pages, which claim nothing of a reason that the checker has not tried.
+func (r Row) VerdictIn(module string) string {
+	switch {
+	case r.Shared:
+		return "see there"
+	case !r.IsSearched(module):
+		return "not searched yet"
+	case strings.HasSuffix(searched[module+" "+r.Guard], untaken):
+		return "not modelled"
+	}
+	return r.Verdict()
+}
 
 // Verdict says in a few words what breaks without a guard that has only a reason.
 func (r Row) Verdict() string {
@@ -55,6 +74,11 @@ func unmodelled(guard, reason string) Row { return Row{Guard: guard, Text: reaso
 
 // spares returns the row of a guard that no outcome needs.
 func spares(guard, reason string) Row { return Row{Guard: guard, Text: reason} }
+
+// shared returns the row of a guard that an action has from a helper, and that another action explains.
+func shared(guard, helper, action string) Row {
+	return Row{Guard: guard, Text: "it belongs to `" + helper + "`, as in `" + action + "`", Shared: true}
+}
 
 // Table has the rows of each module, by the module's name. Those of the five subjects have a row for every guard.
 var Table = map[string][]Row{

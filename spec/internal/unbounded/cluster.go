@@ -30,9 +30,8 @@ type event struct {
 // Step is a step that a replica has taken.
 type Step struct {
 	kraft.Move
-	Ctx      *kraft.Ctx
-	Args     kraft.Args
-	Received *kraft.Msg
+	Ctx  *kraft.Ctx
+	Args kraft.Args
 }
 
 // cluster is the state of a walk. It applies events, and checks the properties after each.
@@ -59,12 +58,8 @@ func newCluster(sys *kraft.System, checked contract.PropSet) *cluster {
 	c := &cluster{sys: sys, monitor: kraft.NewMonitor(), sent: map[int]*kraft.Msg{}, checked: checked}
 	m := sys.Model()
 	for id := kraft.ID(1); int(id) <= m.Size(); id++ {
-		var version kraft.Version
-		if m.PreVote.Has(id) {
-			version = kraft.PreVote
-		}
 		c.contexts = append(c.contexts, sys.ContextOf(id))
-		c.cut.Replicas = append(c.cut.Replicas, new(kraft.NewLargeReplica(id, version)))
+		c.cut.Replicas = append(c.cut.Replicas, new(kraft.NewLargeReplica(id, m.VersionOf(id))))
 	}
 	c.cut.Quorum = c.contexts[0].Quorum()
 	return c
@@ -101,12 +96,12 @@ func (c *cluster) apply(e *event) bool {
 		*r = c.old
 		return false
 	}
-	c.last = Step{kraft.Move{Action: e.action, Old: &c.old, Now: r, Sent: c.outbox.Messages()}, ctx, args, m}
+	c.last = Step{kraft.Move{Action: e.action, Old: &c.old, Now: r, Received: m, Sent: c.outbox.Messages()}, ctx, args}
 	for _, sent := range c.last.Sent {
 		c.sent[e.id] = &sent
 	}
 	c.violated = c.monitor.Step(&c.last.Move, &c.cut).And(c.checked)
-	c.reached = c.reached.Or(c.last.Reached()).Or(ctx.ReachedByAction(e.action, m, args))
+	c.reached = c.reached.Or(c.last.Reached())
 	return true
 }
 
@@ -114,9 +109,13 @@ func (c *cluster) apply(e *event) bool {
 func (c *cluster) arguments(e *event, r *kraft.Replica, m *kraft.Msg) kraft.Args {
 	args := kraft.Args{Park: e.park, Overlap: e.overlap, OmitLeader: e.omitsName}
 	end, amount := r.Log.End(), kraft.Offset(e.amount)
-	switch e.action {
-	case kraft.ActionAddVoter, kraft.ActionRemoveVoter, kraft.ActionUpdateVoter:
+	if e.action.TakesVoter() {
 		args.Voter = e.peer
+	}
+	if e.action.Sends() != 0 {
+		args.Dst = e.peer
+	}
+	switch e.action {
 	case kraft.ActionAppend, kraft.ActionQueueAppend:
 		args.Records = 1
 	case kraft.ActionWriteQueued:
@@ -153,8 +152,6 @@ func (c *cluster) arguments(e *event, r *kraft.Replica, m *kraft.Msg) kraft.Args
 		}
 	case kraft.ActionHandleFetchSnapshotRequest:
 		args.Bytes, args.Size = 1, int64(max(c.sys.Model().Parts, 1))
-	default:
-		args.Dst = e.peer
 	}
 	return args
 }

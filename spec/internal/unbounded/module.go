@@ -42,9 +42,6 @@ func Module() *module.Module {
 
 // refine does for spec/kraft what quorate prove -refine does.
 var refine = kraftproof.Summarized(func(ctx context.Context, limits kraftproof.Limits) ([]*kraftproof.Refinement, []string, error) {
-	if err := kraftproof.CheckScope(kraft.Constants); err != nil {
-		return nil, nil, err
-	}
 	t, err := kraftproof.Theory()
 	if err != nil {
 		return nil, nil, err

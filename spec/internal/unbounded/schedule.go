@@ -20,6 +20,8 @@ const (
 	maxDelayed          = 16
 	// maxExchange limits the messages that follow from one step, in case an edit makes handlers answer each other.
 	maxExchange = 4
+	// One walk in walksPerKIP enables the KIPs. The others stay the same when a KIP is added.
+	walksPerKIP = 4
 )
 
 // schedule chooses the events of a walk. A uniform choice among all steps would hardly ever commit a record. So
@@ -32,13 +34,15 @@ type schedule struct {
 	result module.Walk
 	watch  func(*kraft.Model, *Step)
 	events []event
+	// ofKIPs lists the actions of KIPs that a replica takes on its own in this walk.
+	ofKIPs []kraft.ActionID
 
 	// side has each replica's side of the partition.
 	side [kraft.MaxReplicas]int
 	// delayed has the messages in flight, as the ids of the events that sent them. copies has an old message of each
 	// kind for each replica, which may arrive at any time and across a partition.
 	delayed []int
-	copies  [kraft.MaxReplicas][2 * (kraft.LastKind + 1)]int
+	copies  [kraft.MaxReplicas][]int
 	queued  [kraft.MaxReplicas]int
 	// replaced is the replica that has lost its disk, if any. The specification knows only one such loss.
 	replaced kraft.ID
@@ -73,11 +77,21 @@ func runSchedule(o module.WalkOptions, watch func(*kraft.Model, *Step)) (*schedu
 	s := &schedule{dice: dice{rand.New(rand.NewPCG(o.Seed, o.Number))}, watch: watch}
 	s.model, s.rates = drawSettings(s.dice)
 	drawDamage(dice{rand.New(rand.NewPCG(o.Seed, ^o.Number))}, s.model, &s.rates) // other dice, so that walks without damage stay as they are
+	if o.Number%walksPerKIP == 1 && v.Kafka == nil {
+		s.enableKIPs()
+	}
 	if v.Kafka != nil && v.Kafka.Release != 0 {
 		v.Kafka.Limit(s.model)
 		s.rates.read, s.rates.damage = 0, 0
 	}
 	s.cluster = newCluster(kraft.NewSystem(s.model, v), o.Properties)
+	kinds := kraft.FetchSnapshot + 1 // a walk without KIPs draws the same numbers, however many kinds they add
+	if s.model.HasKIP() {
+		kinds = kraft.NumKinds
+	}
+	for i := range s.copies {
+		s.copies[i] = make([]int, 2*kinds)
+	}
 	s.result.Fired = make([]uint64, faultsStop+1)
 	s.result.Panic = guarded(func() {
 		for tick := 0; tick < ticks && s.stalled < maxStall*maxStalls && !s.violated.Any(); tick++ {
@@ -89,6 +103,13 @@ func runSchedule(o module.WalkOptions, watch func(*kraft.Model, *Step)) (*schedu
 		s.checkProgress()
 	})
 	return s, nil
+}
+
+// enableKIPs sets the budgets of all KIPs, and gives each switch to all replicas or to some.
+func (s *schedule) enableKIPs() {
+	all := kraft.All(s.model.Size())
+	s.model.EnableKIPs(unlimited, func() kraft.Set { return pick(s.dice, all, kraft.Set(s.IntN(int(all)+1))) })
+	s.ofKIPs = slices.DeleteFunc(kraft.ActionsOfKIPs(), kraft.ActionID.Handles)
 }
 
 func (s *schedule) checkProgress() {
@@ -294,7 +315,7 @@ func (s *schedule) tick() {
 		}
 	}
 	r := s.replica(s.anyone())
-	if cause := pick(s.dice, s.copies[r.ID.Index()][:]...); cause != 0 && s.oneIn(2) {
+	if cause := pick(s.dice, s.copies[r.ID.Index()]...); cause != 0 && s.oneIn(2) {
 		s.deliver(cause)
 		return
 	}
@@ -316,6 +337,7 @@ func (s *schedule) act(r *kraft.Replica) {
 	case *queued != 0 && s.oneIn(4):
 		e.cause, *queued = *queued, 0
 		s.first(e, kraft.ActionWriteQueued)
+	case len(s.ofKIPs) > 0 && s.oneIn(8) && s.first(event{who: r.ID, peer: s.anyone()}, pick(s.dice, s.ofKIPs...)):
 	case s.chance(s.snapshot) && s.compact(r):
 	case !r.Flushed() && s.chance(s.flush):
 		if s.model.SlowFlush {

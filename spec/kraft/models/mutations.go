@@ -8,7 +8,8 @@ import (
 )
 
 // Mutations lists all known mutations in protocol order.
-var Mutations = slices.Concat(logMutations, snapshotMutations, membershipMutations, upgradeMutations, pipelineMutations, overlapMutations, floorMutations, newVoterMutations)
+var Mutations = slices.Concat(logMutations, snapshotMutations, membershipMutations, upgradeMutations, pipelineMutations, overlapMutations, floorMutations, newVoterMutations,
+	kipMutations)
 
 var logMutations = []kraft.Mutation{
 	{

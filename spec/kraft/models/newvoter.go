@@ -19,7 +19,7 @@ var newVoterModels = []kraft.Model{
 }
 
 func doubting(name, why, constants string) kraft.Model {
-	return damaged(name, why, "doubts=true "+constants)
+	return damaged(name, why, "doubts=all "+constants)
 }
 
 func needsAssumption(m kraft.Model) kraft.Model {

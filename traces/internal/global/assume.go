@@ -57,15 +57,11 @@ func (ws *Engine) assumed(n int, m *event.Message, again bool) bool {
 // SentMessageOf converts a received message, or returns nil if the specification has no such message.
 func (ws *Engine) SentMessageOf(w *step.View, n, s int, e *event.Message) *step.SentMessage {
 	m := kraft.Msg{
-		Src: kraft.ID(s + 1), Dst: kraft.ID(n + 1), Response: e.Response, Epoch: kraft.Epoch(e.Epoch), PreVote: e.PreVote, Granted: e.Granted,
+		Kind: kraft.KindNamed(e.Kind), Src: kraft.ID(s + 1), Dst: kraft.ID(n + 1), Response: e.Response, Epoch: kraft.Epoch(e.Epoch), PreVote: e.PreVote, Granted: e.Granted,
 		Snapshot: snapshotOf(e.Snapshot), Position: e.Position, Bytes: e.Bytes, Size: e.Size,
 	}
 	l := &step.SentMessage{Read: e.Read, Assumed: true, By: step.Origin{Node: ws.Members.IDs[s], Index: -1}, Inc: ws.Queue.Nodes[n].Inc}
-	for kind := kraft.Vote; kind <= kraft.FetchSnapshot; kind++ {
-		if kind.String() == e.Kind {
-			m.Kind = kind
-		}
-	}
+	step.SetNamed(ws.Members, kraft.NamedFields, &m, e.More)
 	if m.Response {
 		code := slices.Index(step.ErrorCodes[:], e.Error)
 		leader, known := ws.Members.Spec(e.Leader)

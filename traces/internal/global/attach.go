@@ -128,6 +128,7 @@ func (ws *Engine) attached(n int, earlier []int, c *step.Comparison) {
 	r := ws.Members.Fresh(n)
 	id := ws.Members.IDs[n]
 	ws.attachElection(&r, id, s, c)
+	step.SetNamed(ws.Members, kraft.NamedVariables, &r, s.More)
 	r.LogStart, r.HighWatermark = kraft.Offset(s.LogStart), kraft.Offset(s.HighWatermark)
 	ws.attachLog(&r, n, earlier, c)
 	if c.N > 0 {

@@ -33,7 +33,7 @@ func (ws *Engine) search(w *State, n, budget int, e *event.Event, goal func(r *k
 				if slices.ContainsFunc(seen, func(old *kraft.Replica) bool { return step.SameReplica(old, after) }) {
 					return
 				}
-				steps := append(slices.Clip(slices.Clone(s.steps)), step.Hidden{Action: a, Recv: recv, After: *after, Reached: ws.Step.Ctx.Reached})
+				steps := append(slices.Clip(slices.Clone(s.steps)), step.Hidden{Action: a, Recv: recv, After: *after})
 				at := &steps[len(steps)-1].After
 				seen = append(seen, at)
 				next = append(next, state{at, steps})
@@ -213,12 +213,11 @@ func (ws *Engine) SendOf(w *step.View, s int, r *kraft.Replica, want *event.Mess
 			}
 		}
 	} else {
-		last.Action = step.SendActions[want.Kind]
+		last.Action = step.SendAction(want.Kind)
 	}
 	if !ws.Step.Act(last.Action, &last.After, m, args) || len(ws.Step.Sent()) == 0 {
 		return last, nil
 	}
-	last.Reached = ws.Step.Ctx.Reached
 	l := &step.SentMessage{Msg: ws.Step.Sent()[0], Gen: ws.Queue.Generation(), Inc: ws.Queue.Nodes[n].Inc, By: step.Origin{Node: ws.Members.IDs[s], Index: -1}}
 	if l.Msg.Read != 0 {
 		l.Read = read

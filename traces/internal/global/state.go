@@ -58,11 +58,17 @@ func (ws *Engine) keyOf(w *State) uint64 {
 }
 
 // Move takes replica n to its next state and returns the properties that the step or the new cut violates.
-func (ws *Engine) Move(w *State, n int, a kraft.ActionID, next *kraft.Replica, sent ...kraft.Msg) contract.PropSet {
-	move := kraft.Move{Action: a, Old: &w.Replicas[n], Now: next, Sent: sent}
+func (ws *Engine) Move(w *State, n int, a kraft.ActionID, next *kraft.Replica) contract.PropSet {
+	return ws.move(w, n, kraft.Move{Action: a, Now: next})
+}
+
+// move is Move with the messages of the step. It sets move.Old.
+func (ws *Engine) move(w *State, n int, move kraft.Move) contract.PropSet {
+	a, next := move.Action, move.Now
+	move.Old = &w.Replicas[n]
 	w.Reached = w.Reached.Or(move.Reached())
 	var bad contract.PropSet
-	if SendsOnly(a) { // the cut stays the same
+	if SendsOnly(&move) { // the cut stays the same
 		if !ws.Budget.NoInvariants {
 			bad = move.Violated()
 		}
@@ -85,14 +91,14 @@ func (ws *Engine) Move(w *State, n int, a kraft.ActionID, next *kraft.Replica, s
 
 // MoveTo is Move for the action of an outcome.
 func (ws *Engine) MoveTo(w *State, n int, o *step.Outcome) contract.PropSet {
-	w.Reached = w.Reached.Or(o.Reached)
-	switch {
-	case o.Stutter:
+	if o.Stutter {
 		return contract.PropSet{}
-	case o.HasSent:
-		return ws.Move(w, n, o.Action, &o.Replica, o.Sent)
 	}
-	return ws.Move(w, n, o.Action, &o.Replica)
+	move := kraft.Move{Action: o.Action, Now: &o.Replica, Received: o.Received}
+	if o.HasSent {
+		move.Sent = []kraft.Msg{o.Sent}
+	}
+	return ws.move(w, n, move)
 }
 
 // A duplicate of a request may arrive up to this many events after the request was handled, counting the events of

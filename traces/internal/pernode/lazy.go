@@ -33,7 +33,6 @@ func (ss *Engine) before(s *reach, a kraft.ActionID, count int64) *reach {
 	if !ss.step.Act(a, &at.step.After, nil, kraft.Args{Count: count}) {
 		return nil
 	}
-	at.step.Reached = ss.step.Ctx.Reached
 	at.r = &at.step.After
 	return &at
 }

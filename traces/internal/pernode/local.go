@@ -354,7 +354,7 @@ func (ss *Engine) successors(sc *group, n int, s *reach, to *goal, yield func(*r
 		if !ss.step.Act(a, &next.After, m, args) {
 			return false
 		}
-		next.Action, next.Recv, next.Reached = a, id, ss.step.Ctx.Reached
+		next.Action, next.Recv = a, id
 		next.Parks = args.Park && len(ss.step.Sent()) == 0
 		if next.After.Election.Epoch > to.epoch || step.SameReplica(s.r, &next.After) || id != nil && !next.Parks && answers(id) {
 			return true

@@ -5,7 +5,6 @@ import (
 	"math"
 	"slices"
 
-	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces/event"
 )
@@ -56,9 +55,9 @@ type Outcome struct {
 	// SentRead is the number of the read that the sent message confirms, and Read that of the last read to begin.
 	SentRead, Read int64
 	OmittedSend    bool
-	Forgets        bool             // see ResignedForgets
-	Reached        contract.PropSet // the properties that the action itself reached
-	Hidden         []Hidden         // before it
+	Forgets        bool       // see ResignedForgets
+	Received       *kraft.Msg // the message that the action handled, if any
+	Hidden         []Hidden   // before it
 }
 
 // Apply adds to v.Outcomes each way in which event e of node n is a step from base. If there is none, c holds the
@@ -171,8 +170,7 @@ func implied(e *event.Event) (kraft.ActionID, bool) {
 		}
 	}
 	if sends := Sends(e); len(sends) > 0 && !sends[0].Response {
-		a, ok := SendActions[sends[0].Kind]
-		return a, ok
+		return SendAction(sends[0].Kind), true
 	}
 	return 0, false
 }
@@ -342,7 +340,7 @@ func (v *Verifier) attemptWith(w *View, n int, base *kraft.Replica, a kraft.Acti
 		return
 	}
 	c.Taken = true
-	o.Reached = v.Ctx.ReachedByAction(a, m, args)
+	o.Received = m
 	o.Read = w.Reading[n]
 	if a == kraft.ActionStartRead {
 		o.Read = e.Args.Read
@@ -367,10 +365,6 @@ func (v *Verifier) args(a kraft.ActionID, base *kraft.Replica, e *event.Event, c
 	want := event.Args{}
 	sends := Sends(e)
 	switch a {
-	case kraft.ActionSendVoteRequest, kraft.ActionSendBeginQuorumEpoch, kraft.ActionSendEndQuorumEpoch, kraft.ActionSendFetch, kraft.ActionSendFetchSnapshot:
-		if len(sends) > 0 {
-			args.Dst, _ = v.Members.Spec(IDOf(&sends[0]).Receiver())
-		}
 	case kraft.ActionAppend:
 		args.Count, want.Count = e.Args.Count, e.Args.Count
 		if e.Args.Count < 1 {
@@ -412,9 +406,6 @@ func (v *Verifier) args(a kraft.ActionID, base *kraft.Replica, e *event.Event, c
 		args.Park = a == kraft.ActionStartRead && base.Reading
 	case kraft.ActionAppendLeaderChange:
 		args.WithVoters = base.Voters != 0 && e.Log != nil && HasVoters(e.Log.Appended)
-	case kraft.ActionAddVoter, kraft.ActionRemoveVoter, kraft.ActionUpdateVoter:
-		want.Voter = e.Args.Voter
-		args.Voter = v.Members.subject(e, c)
 	case kraft.ActionHandleFetchResponse:
 		if v.Kafka != nil { // the bytes that were discarded
 			want.Count = e.Args.Count
@@ -427,6 +418,12 @@ func (v *Verifier) args(a kraft.ActionID, base *kraft.Replica, e *event.Event, c
 		fallthrough
 	default:
 		args, want.Snapshot = snapshotArgs(a, base, e, sends)
+	}
+	if a.Sends() != 0 && len(sends) > 0 {
+		args.Dst, _ = v.Members.Spec(IDOf(&sends[0]).Receiver())
+	}
+	if a.TakesVoter() {
+		args.Voter, want.Voter = v.Members.subject(e, c), e.Args.Voter
 	}
 	args.OmitLeader = len(sends) > 0 && sends[0].Response && sends[0].Leader == -1
 	Same(c, "args.snapshot", want.Snapshot, e.Args.Snapshot)
@@ -641,6 +638,7 @@ func (v *Verifier) revive(c *Comparison, w *View, n int, down, crashed *kraft.Re
 	before := c.N
 	o := v.outcome()
 	*o = Outcome{Replica: *down, Action: kraft.ActionRestart}
+	v.Members.setSwitches(&o.Replica, e.State.More)
 	if !v.Act(kraft.ActionRestart, &o.Replica, nil, kraft.Args{}) {
 		c.Blocked = true
 		c.N++

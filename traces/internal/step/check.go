@@ -47,7 +47,7 @@ func (m *Members) Check(e *event.Event) error {
 		switch {
 		case e.Args != (event.Args{}):
 			return errors.New("the event has args but no action")
-		case e.Recv == nil && len(e.Send) == 0 && e.State.Has == 0 && e.Log == nil && e.Durable == nil && e.Detach == nil:
+		case e.Recv == nil && len(e.Send) == 0 && e.State.IsEmpty() && e.Log == nil && e.Durable == nil && e.Detach == nil:
 			return errors.New("empty event: it needs action, recv, send, state, log or durable")
 		}
 	}
@@ -63,9 +63,14 @@ func (m *Members) Check(e *event.Event) error {
 		}
 	}
 	if e.Action != "" {
-		if _, ok := ActionNamed(e.Action); !ok {
+		a, ok := ActionNamed(e.Action)
+		if !ok {
 			return fmt.Errorf("unknown action %q", e.Action)
 		}
+		m.UsesKIP = m.UsesKIP || a.OfKIP()
+	}
+	if err := checkNamed(m, kraft.NamedVariables, e.State.More); err != nil {
+		return fmt.Errorf("state: %w", err)
 	}
 	if e.Recv != nil {
 		if err := m.checkMessage(e.Recv); err != nil {
@@ -91,15 +96,16 @@ func (m *Members) checkMessage(msg *event.Message) error {
 	if msg.External {
 		return nil
 	}
-	switch msg.Kind {
-	case event.Vote, event.BeginQuorumEpoch, event.EndQuorumEpoch, event.Fetch, event.FetchSnapshot:
-	default:
+	if kraft.KindNamed(msg.Kind) == 0 {
 		return fmt.Errorf("unknown kind of message %q", msg.Kind)
 	}
 	for _, id := range [...]int32{msg.Conn.From, msg.Conn.To} {
 		if m.Index(id) < 0 {
 			return fmt.Errorf("node %d is not in the run (replicas %v)", id, m.IDs)
 		}
+	}
+	if err := checkNamed(m, kraft.NamedFields, msg.More); err != nil {
+		return err
 	}
 	return m.checkRuns(msg.Records)
 }

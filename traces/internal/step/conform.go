@@ -14,7 +14,7 @@ import (
 // action gives 5, so the event is rejected with "state.hw: specification 5, trace 7".
 //
 // Every field that an event has is compared. A field of the state may be absent, as in Kafka's logs, and is then not checked.
-// The exception is the floor, whose absence means that there is none.
+// The exceptions are the floor and the variables that are recorded by name (named.go), whose absence means zero.
 // A change of the log or the disk may be absent only if the recording says that it omits all of them.
 //
 // An event's fields map to the specification's as follows:
@@ -28,7 +28,7 @@ import (
 //	logStart, snapshot  LogStart, Snapshots.Latest()
 //	fetching, position  Fetching, Position            bytes are parts of the specification, see snapshots.go
 //	floor               Floor                         absent if there is none
-//	durable.election    Stored or Floor changed
+//	durable.election    Stored, Floor or a durable named variable changed
 //	durable.logEnd      the offset of Flush
 //	error               Error                         see ErrorCodes
 //	read                ReadRound                     see ConfirmedRead
@@ -57,6 +57,7 @@ func (v *Verifier) State(c *Comparison, r *kraft.Replica, s *event.State) {
 		v.compareVoters(c, r, s.Voters)
 	}
 	snapshotState(c, r, s)
+	compareNamed(c, v.Members, "state", kraft.NamedVariables, r, s.More)
 	if floor := FloorOf(s); r.Floor != floor {
 		c.Differ("state.floor", FloorText(r.Floor), FloorText(floor))
 	}
@@ -165,7 +166,7 @@ func (v *Verifier) areAlike(want *kraft.Run, seen *event.Run) bool {
 func (v *Verifier) durable(c *Comparison, a kraft.ActionID, old, now *kraft.Replica, d *event.Durable) {
 	nothing := event.Durable{LogEnd: noOffset}
 	want := nothing
-	want.Election = now.Stored != old.Stored || now.Floor != old.Floor
+	want.Election = now.Stored != old.Stored || now.Floor != old.Floor || NamedDiffer(old, now, true)
 	if a == kraft.ActionFlush || a == kraft.ActionInstallSnapshot {
 		want.LogEnd = int64(now.Disk.End())
 	}

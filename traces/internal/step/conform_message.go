@@ -26,6 +26,7 @@ func (v *Verifier) Message(c *Comparison, at string, m *kraft.Msg, e *event.Mess
 	sameAt(c, at, ".granted", m.Granted, e.Granted)
 	comparePosition(c, at, m, e)
 	v.snapshotMessage(c, at, m, e)
+	compareNamed(c, v.Members, at, kraft.NamedFields, m, e.More)
 	switch {
 	case v.RecordsOmitted(e): // only their size was logged
 		sameAt(c, at, ".records", m.Records.End() > 0, e.Bytes > 0)
@@ -115,11 +116,8 @@ var ErrorCodes = [...]int16{
 	kraft.PositionOutOfRange:  99,
 }
 
-// SendActions maps each kind of request to the action that sends it.
-var SendActions = map[string]kraft.ActionID{
-	event.Vote: kraft.ActionSendVoteRequest, event.Fetch: kraft.ActionSendFetch, event.FetchSnapshot: kraft.ActionSendFetchSnapshot,
-	event.BeginQuorumEpoch: kraft.ActionSendBeginQuorumEpoch, event.EndQuorumEpoch: kraft.ActionSendEndQuorumEpoch,
-}
+// SendAction returns the action that sends a kind of request, which [Members.Check] has accepted.
+func SendAction(kind string) kraft.ActionID { return kraft.KindNamed(kind).Sender() }
 
 // Direction returns the word for a message's direction in a trace.
 func Direction(response bool) string {

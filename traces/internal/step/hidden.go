@@ -3,7 +3,6 @@ package step
 import (
 	"slices"
 
-	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces/event"
 )
@@ -14,8 +13,6 @@ type Hidden struct {
 	Recv   *MessageID // the message that the action handled
 	Parks  bool       // the request is parked, to be answered later
 	After  kraft.Replica
-	// Reached holds the properties that the action itself reached.
-	Reached checker.Props
 }
 
 // TryHidden tries, from state r, each action of node n that handles no message and may have no event.
@@ -24,8 +21,7 @@ func (v *Verifier) TryHidden(n int, r *kraft.Replica, e *event.Event, want *even
 		switch {
 		case !v.Free[n] && !v.Omitted.Actions[a]:
 		case a.Handles():
-		case a == kraft.ActionSendVoteRequest, a == kraft.ActionSendBeginQuorumEpoch, a == kraft.ActionSendEndQuorumEpoch,
-			a == kraft.ActionSendFetch, a == kraft.ActionSendFetchSnapshot, a == kraft.ActionCrash, a == kraft.ActionLoseDisk, a == kraft.ActionLoseRecords:
+		case a.Sends() != 0, a == kraft.ActionCrash, a == kraft.ActionLoseDisk, a == kraft.ActionLoseRecords:
 		case a == kraft.ActionAppend:
 			for _, k := range appendCounts(r, e, want) {
 				try(a, nil, nil, kraft.Args{Count: k})

@@ -22,6 +22,8 @@ type Members struct {
 	Dirs    map[int32]string
 	// ManyDirs is set if the engine itself tells the directories of a node apart. IDs then has no order.
 	ManyDirs bool
+	// UsesKIP is set once Check has seen an action of a KIP, or a value by name.
+	UsesKIP bool
 }
 
 // Index returns a node's index, or -1 if it is not in the run.

@@ -105,7 +105,7 @@ func (v *Verifier) interrupted(base *kraft.Replica, e *event.Event) []Hidden {
 	take := func(a kraft.ActionID, args kraft.Args) {
 		next := at
 		if v.Act(a, &next, nil, args) {
-			steps = append(steps, Hidden{Action: a, After: next, Reached: v.Ctx.Reached})
+			steps = append(steps, Hidden{Action: a, After: next})
 			at = next
 		}
 	}

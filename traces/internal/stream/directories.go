@@ -112,8 +112,9 @@ func (s *Engine) checkRequest(n int, m *event.Message, q *event.Request, sent *s
 	}
 	from := senderOf(sent)
 	addressee := listed(from.voters, m.Conn.To)
+	lacksField := q.Cluster == "" && sent.Msg.Kind.Sender().OfKIP() // the API of a draft need not have a cluster id
 	switch {
-	case from.cluster != "" && q.Cluster != from.cluster:
+	case from.cluster != "" && q.Cluster != from.cluster && !lacksField:
 		return fail(n, "the request has cluster id %q, but node %d knew its id to be %q",
 			q.Cluster, m.Conn.From, from.cluster)
 	case conflict(q.From.Dir, from.dir):

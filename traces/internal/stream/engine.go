@@ -3,6 +3,7 @@ package stream
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"io"
 
 	"github.com/quorate/quorate/checker/contract"
@@ -163,7 +164,13 @@ func (s *Engine) admitAll(e *event.Event) bool {
 			nodes(list[i].Voters)
 		}
 	}
+	named := func(list []event.Field) {
+		for _, f := range list {
+			ok = ok && !slices.ContainsFunc(f.Replicas, func(id int32) bool { return !s.admit(id) })
+		}
+	}
 	nodes(e.State.Voters)
+	named(e.State.More)
 	if a := e.Attach; a != nil {
 		nodes(a.Voters)
 		runs(a.Log)
@@ -171,9 +178,11 @@ func (s *Engine) admitAll(e *event.Event) bool {
 	if m := e.Recv; step.Receives(e) {
 		ok = ok && s.admit(step.IDOf(m).Sender()) && (!m.Response || s.admit(m.Leader))
 		runs(m.Records)
+		named(m.More)
 	}
 	if len(e.Send) > 0 {
 		ok = ok && s.admit(e.Send[0].Conn.To)
+		named(e.Send[0].More)
 	}
 	return ok
 }

@@ -61,17 +61,19 @@ func (s *Engine) replicas(n int, next *kraft.Replica) []*kraft.Replica {
 }
 
 // move takes replica n to its next state, and checks the properties.
-func (s *Engine) move(n int, a kraft.ActionID, next *kraft.Replica, sent []kraft.Msg) *Failure {
-	h, r := &s.history, &s.w.Replicas[n]
-	if a == kraft.ActionInstallSnapshot {
+func (s *Engine) move(n int, move kraft.Move) *Failure {
+	h, r, next := &s.history, &s.w.Replicas[n], move.Now
+	if move.Action == kraft.ActionInstallSnapshot {
 		s.installSnapshot(n)
 	}
-	h.move = kraft.Move{Action: a, Old: r, Now: next, Sent: sent}
+	h.move = move
+	h.move.Old = r
+	changes := !global.SendsOnly(&h.move)
 	s.w.Reached = s.w.Reached.Or(h.move.Reached())
 	f := Failure{Node: n}
 	switch {
 	case s.Budget.NoInvariants:
-	case h.members.Has(n) && !global.SendsOnly(a):
+	case h.members.Has(n) && changes:
 		s.Queue.Stats.Checked++
 		h.cut = kraft.Cut{Quorum: s.Step.Ctx.Quorum(), Replicas: s.replicas(n, next)}
 		f.Bad = h.monitor.Step(&h.move, &h.cut)
@@ -81,7 +83,7 @@ func (s *Engine) move(n int, a kraft.ActionID, next *kraft.Replica, sent []kraft
 	default:
 		f.Bad = h.move.Violated()
 	}
-	if !global.SendsOnly(a) {
+	if changes {
 		*r = *next
 	}
 	if f.Bad.Any() {

@@ -30,10 +30,10 @@ func (s *Engine) loseRecords(n int, e *event.Event, now *kraft.Replica) (explain
 		if len(s.Step.Outcomes) == 0 || !s.sameDisk(n, &s.Step.Outcomes[0].Replica, now) {
 			continue
 		}
-		if f := s.move(n, kraft.ActionCrash, &crashed, nil); f != nil {
+		if f := s.move(n, kraft.Move{Action: kraft.ActionCrash, Now: &crashed}); f != nil {
 			return true, f
 		}
-		if f := s.move(n, kraft.ActionLoseRecords, &lost, nil); f != nil {
+		if f := s.move(n, kraft.Move{Action: kraft.ActionLoseRecords, Now: &lost}); f != nil {
 			return true, f
 		}
 		p := &s.nodes[n].placeholders

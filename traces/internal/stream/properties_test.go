@@ -19,7 +19,7 @@ func TestReportsEveryProperty(t *testing.T) {
 			s.history.members = s.history.members.With(n)
 		}
 		return func(move *kraft.Move, _ []*kraft.Replica) []string {
-			failure := s.move(move.Now.ID.Index(), move.Action, move.Now, move.Sent)
+			failure := s.move(move.Now.ID.Index(), *move)
 			if failure == nil {
 				return nil
 			}

@@ -186,6 +186,7 @@ func (s *Engine) replace(n int, e *event.Event, now *kraft.Replica, empty bool) 
 	s.w.OmittedSend[n], s.w.Reading[n] = false, 0
 	if e.Attach == nil { // the role must follow from the disk
 		r.Role, r.Granted, r.HighWatermark = kraft.Down, 0, kraft.Unknown
+		step.ForgetNamed(r)
 		return s.restart(n, e)
 	}
 	s.Step.Begins[n] = new(*e)

@@ -197,16 +197,16 @@ func (s *Engine) commit(n int, o *step.Outcome) *Failure {
 	w := s.w
 	for i := range o.Hidden {
 		w.Hidden[o.Hidden[i].Action]++
-		if f := s.move(n, o.Hidden[i].Action, &o.Hidden[i].After, nil); f != nil {
+		if f := s.move(n, kraft.Move{Action: o.Hidden[i].Action, Now: &o.Hidden[i].After}); f != nil {
 			return f
 		}
 	}
 	if o.Crashed != nil {
-		if f := s.move(n, kraft.ActionCrash, o.Crashed, nil); f != nil {
+		if f := s.move(n, kraft.Move{Action: kraft.ActionCrash, Now: o.Crashed}); f != nil {
 			return f
 		}
 	}
-	w.OmittedSend[n], w.Reading[n], w.Reached = o.OmittedSend, o.Read, w.Reached.Or(o.Reached)
+	w.OmittedSend[n], w.Reading[n] = o.OmittedSend, o.Read
 	if o.Stutter {
 		return nil
 	}
@@ -214,7 +214,7 @@ func (s *Engine) commit(n int, o *step.Outcome) *Failure {
 	if o.HasSent {
 		sent = append(sent, o.Sent)
 	}
-	f := s.move(n, o.Action, &o.Replica, sent)
+	f := s.move(n, kraft.Move{Action: o.Action, Now: &o.Replica, Received: o.Received, Sent: sent})
 	if o.Forgets {
 		s.Step.Tolerate(step.ResignedForgets)
 		w.Replicas[n].HighWatermark = kraft.Unknown

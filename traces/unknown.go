@@ -1,0 +1,32 @@
+package traces
+
+import (
+	"strings"
+
+	"github.com/quorate/quorate/spec/kraft"
+)
+
+// noteUnknown adds to a result what a recording cannot show because it lacks the beginning of the run, or a node.
+func (v *validator) noteUnknown(res *Result) {
+	s := &res.Stats
+	beginsLate := len(s.Attached) > 0 || s.Stream != nil && len(s.Stream.Gaps) > 0
+	if beginsLate || s.Stream != nil && s.Stream.WithHistory < s.Events {
+		s.NeedBeginning = kraft.PropertyNames(kraft.NeedBeginning)
+	}
+	// The validator has taken these values for zero, which may be what the event contradicts.
+	var guessed []string
+	for _, n := range kraft.NamedVariables {
+		if n.Unrecorded && beginsLate || n.IsSwitch && s.Stream == nil && len(s.Unlogged) > 0 {
+			guessed = append(guessed, n.Name)
+		}
+	}
+	for _, n := range kraft.NamedFields {
+		if n.Unrecorded && len(s.Assumed) > 0 {
+			guessed = append(guessed, n.Name)
+		}
+	}
+	if res.Verdict == Rejected && v.members.UsesKIP && len(guessed) > 0 {
+		res.Verdict = Undecided
+		res.Rejection.Why += "; but no event has the values of " + strings.Join(guessed, ", ") + ": record every node from its first start"
+	}
+}
