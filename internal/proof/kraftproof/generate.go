@@ -54,8 +54,6 @@ type walk struct {
 	long    bool
 	replica kraft.Replica
 	weights [kraft.NumActions]float64
-	// kinds lists the kinds of messages that may arrive.
-	kinds []kraft.Kind
 	// chunkEpoch is the epoch in which the replica last accepted a chunk of a snapshot.
 	chunkEpoch kraft.Epoch
 	// queued holds the messages that the replica has sent to itself.
@@ -75,8 +73,7 @@ func newWalk(t *logic.Theory, v kraft.Variant, r *Refinement, seed, number uint6
 	if number%walksPerKIP == 1 && v.Kafka == nil {
 		m.EnableKIPs(1, func() kraft.Set { return kraft.Set(random.IntN(1 << m.Size())) })
 	}
-	kinds := slices.DeleteFunc(slices.Clone(kraft.APIs), func(k kraft.Kind) bool { return k.Sender().OfKIP() && !m.HasKIP() })
-	return &walk{watcher: newWatcher(t, m, v, r), kinds: kinds, random: random, long: random.IntN(longWalks) == 0}
+	return &walk{watcher: newWatcher(t, m, v, r), random: random, long: random.IntN(longWalks) == 0}
 }
 
 func generate(ctx context.Context, t *logic.Theory, v kraft.Variant, limits Limits) *Refinement {

@@ -2,6 +2,7 @@ package kraftproof
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/quorate/quorate/spec/kraft"
 )
@@ -68,7 +69,11 @@ func isFetch(k kraft.Kind) bool { return k == kraft.Fetch || k == kraft.FetchSna
 func (w *walk) kind() (k kraft.Kind, response bool) {
 	switch r := &w.replica; {
 	case w.oneIn(3):
-		return w.kinds[w.random.IntN(len(w.kinds))], w.oneIn(2)
+		kinds := kraft.APIs
+		if !w.Model().HasKIP() {
+			kinds = slices.DeleteFunc(slices.Clone(kinds), func(k kraft.Kind) bool { return k.Sender().OfKIP() })
+		}
+		return kinds[w.random.IntN(len(kinds))], w.oneIn(2)
 	case w.oneIn(8):
 		return kraft.Vote, false
 	case r.Role == kraft.Prospective || r.Role == kraft.Candidate:
