@@ -146,3 +146,27 @@ func TestEveryChange(t *testing.T) {
 	assert.Equal(t, 3181, n)
 	assert.LessOrEqual(t, later, 2)
 }
+
+// A broker that registers again in one incarnation stays unfenced, and keeps leading from a directory that it no longer names.
+// The next change of the partition, such as its own request for an ISR, then elects another leader.
+func TestLeaderWithoutItsDirectory(t *testing.T) {
+	own, other, followers := records.UUID{1}, records.UUID{2}, records.UUID{3}
+	unclean := change(2, 2)
+	unclean.LeaderRecoveryState = 1
+	for name, next := range map[string]*records.PartitionChangeRecord{"same ISR": change(2), "unclean": unclean} {
+		for dir, isExplained := range map[records.UUID]bool{other: true, own: false} {
+			var log []byte
+			for i, r := range []records.Record{
+				&records.RegisterBrokerRecord{BrokerID: 1, Fenced: true, LogDirs: []records.UUID{own}}, fence(1, 0, -1),
+				&records.RegisterBrokerRecord{BrokerID: 2, BrokerEpoch: 2, Fenced: true, LogDirs: []records.UUID{followers}}, fence(2, 2, -1),
+				&records.TopicRecord{Name: "orders", TopicID: orders},
+				&records.PartitionRecord{TopicID: orders, Replicas: []int32{1, 2}, Isr: []int32{1, 2}, Leader: 1, Directories: []records.UUID{own, followers}},
+				&records.RegisterBrokerRecord{BrokerID: 1, LogDirs: []records.UUID{dir}}, next,
+			} {
+				log = records.AppendBatch(log, records.Batch{Base: int64(i), Epoch: 1, Time: 1}, records.Append(nil, r, []int16{3, 1, 3, 1, 0, 1, 3, 1}[i]))
+			}
+			r, text := textOf(t, write(t, t.TempDir(), segment, log))
+			assert.Equal(t, isExplained, len(r.Violations) == 0, "%s: %s", name, text)
+		}
+	}
+}

@@ -107,6 +107,15 @@ func (j *validator) explain(p *partition, old *leadership.Partition, r *records.
 			}
 		}
 	}
+	// A broker that registers again may omit the directory from which it leads. Any request of that leader then starts an election,
+	// which may be unclean if it has named no other replica that can lead.
+	if !moves && (joining &^ active).Has(old.Leader) {
+		alone := ask
+		alone.ISR, alone.Election = leadership.Of(old.Leader), leadership.Unclean
+		if asked && try(alterISR, old.Leader, ask) || try(alterISR, old.Leader, alone) {
+			return first
+		}
+	}
 	to := base
 	if moves {
 		// The request named some replicas, which may differ from the result.
