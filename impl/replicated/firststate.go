@@ -65,15 +65,12 @@ func (n *Node) logFirstState(ctx context.Context) error {
 	if err := n.await(ctx, "the first snapshot of the state machine", isDecided); err != nil {
 		return err
 	}
-	if first := n.beginning.toLog.Load(); first != nil && (first.err == nil || first.isLarge()) {
-		err := node.ErrTooLarge
-		if !first.isLarge() {
-			err = n.proposeCommand(ctx, firstStateHeader, first.snapshot)
+	if first := n.beginning.toLog.Load(); first != nil && (first.err == nil || n.isLarge(first)) {
+		h, state := firstStateHeader, first.snapshot
+		if n.isLarge(first) {
+			h, state = largeStateHeader, nil
 		}
-		if errors.Is(err, node.ErrTooLarge) {
-			err = n.proposeCommand(ctx, largeStateHeader, nil)
-		}
-		if err != nil {
+		if _, _, err := n.node.Propose(ctx, [][]byte{session.AppendCommandRecord(nil, h, state)}); err != nil {
 			return fmt.Errorf("log the first state of the machine: %w", err)
 		}
 	}
@@ -81,13 +78,13 @@ func (n *Node) logFirstState(ctx context.Context) error {
 	return nil
 }
 
-func (n *Node) proposeCommand(ctx context.Context, h session.Header, command []byte) error {
-	_, _, err := n.node.Propose(ctx, [][]byte{session.AppendCommandRecord(nil, h, command)})
-	return err
-}
-
-func (s *savedState) isLarge() bool {
-	return errors.Is(s.err, errLargeFirstState) || len(s.snapshot) > session.MaxCommand
+// isLarge reports whether a state does not fit into a record. The founder and the other nodes must use the same limit.
+func (n *Node) isLarge(s *savedState) bool {
+	limit := session.MaxCommand
+	if batch := n.cfg.Core.MaxBatchBytes; batch > 0 {
+		limit = min(limit, batch-session.MaxHeader)
+	}
+	return errors.Is(s.err, errLargeFirstState) || len(s.snapshot) > limit
 }
 
 // ownFirstState returns the state with which this node's machine has begun. It belongs to the machine's goroutine.
@@ -119,13 +116,13 @@ func (n *Node) useFirstRecord(record []byte) error {
 	}
 	own := n.ownFirstState()
 	switch {
-	case h == largeStateHeader && own.isLarge(): // each node has loaded the data itself
+	case h == largeStateHeader && n.isLarge(own): // each node has loaded the data itself
 		return nil
 	case h == largeStateHeader:
 		return errLacksFirstState
 	case own.err == nil && bytes.Equal(own.snapshot, founders):
 		return nil
-	case n.beginning.createsTogether && own.isLarge():
+	case n.beginning.createsTogether && n.isLarge(own):
 		return errOwnFirstState
 	}
 	n.rollback.leaveFirstState(n.machine)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/replicated"
 )
 
@@ -221,4 +222,18 @@ func TestJoiningDatabaseKeepsItsDataThroughACrash(t *testing.T) {
 		require.ErrorContains(t, c.open(time.Minute, 2), "holds other data")
 		require.Equal(t, "its own data", d.unsynced[0].Padding)
 	})
+}
+
+func TestFirstStateExceedsALoweredBatchLimit(t *testing.T) {
+	loaded := func(c *damageable) {
+		c.tune = func(cfg *replicated.Config) {
+			tune := cfg.Tune
+			cfg.Machine = &document{text: strings.Repeat("x", 100<<10)}
+			cfg.Tune = func(cfg *node.Config) {
+				tune(cfg)
+				cfg.Core.MaxBatchBytes = 64 << 10
+			}
+		}
+	}
+	onDamageable(t, 2, loaded, func(c *damageable) { c.add(2, 1) })
 }
