@@ -104,7 +104,19 @@ func noteUsed(user StateMachine, first *savedState) {
 		m.imported = first
 	} else {
 		usedMachines.all = append(usedMachines.all, &usedMachine{id: id, first: first})
+		for _, memory := range id.memory {
+			if p := memory.Value(); p != nil {
+				runtime.AddCleanup(p, func(struct{}) { releaseGone() }, struct{}{})
+			}
+		}
 	}
+}
+
+// releaseGone frees the first states of the machines that are gone, since the process may never call Open again.
+func releaseGone() {
+	usedMachines.Lock()
+	defer usedMachines.Unlock()
+	findUsed(machineID{})
 }
 
 // findUsed returns the entry of a machine, or nil. It also drops the machines that are gone. The caller holds the lock.
