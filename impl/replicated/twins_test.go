@@ -147,3 +147,27 @@ func TestPausedProcessWaitsForItsSuccessor(t *testing.T) {
 		c.requireCurrent(1, 2, 3)
 	})
 }
+
+// The peers then wait longer for a sign of life than the moved node waits for their answer.
+func TestMoveWithALongFetchTimeout(t *testing.T) {
+	patient := func(c *damageable) {
+		c.tune = func(cfg *replicated.Config) {
+			tune := cfg.Tune
+			cfg.Tune = func(cfg *node.Config) {
+				tune(cfg)
+				cfg.Core.FetchTimeout = 30_000
+			}
+		}
+	}
+	for _, id := range []int{1, 3} {
+		onDamageable(t, 3, patient, func(c *damageable) {
+			other := c.copyDisk(id)
+			c.computers[id].PowerOff(time.Hour)
+			began := time.Now()
+			n, _ := c.openOn(other, id, copyAddr)
+			_, err := n.Apply(c.within(time.Minute), []byte("0"))
+			require.NoError(t, err)
+			require.Less(t, time.Since(began), 30*time.Second)
+		})
+	}
+}
