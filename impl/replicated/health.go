@@ -38,6 +38,7 @@ func (n *Node) watch() {
 	var committed [healthChecks]int64 // a ring: the highest high watermark at each check of the last fetch timeout
 	var highest int64
 	var nextHandOver time.Time
+	var idle idleResults
 	for i := 0; ; i = (i + 1) % healthChecks {
 		select {
 		case <-tick.C:
@@ -48,6 +49,9 @@ func (n *Node) watch() {
 		n.endExplainedFailures()
 		if i%checksPerTrip == 0 && n.window.Congested() {
 			go n.measureTrip()
+		}
+		if i == 0 {
+			n.releaseIdleResults(&idle)
 		}
 		s := n.node.State()
 		due := committed[i]   // from a fetch timeout ago

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"path"
 	"reflect"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -189,4 +190,38 @@ func TestBackupBeginsAtTheLatestSnapshot(t *testing.T) {
 		c.nodes[1] = must(replicated.Open(c.within(time.Minute), cfg))
 		c.requireCurrent(1)
 	})
+}
+
+func TestIdleNodeReleasesLargeResults(t *testing.T) {
+	for _, count := range []int{1, 50} {
+		onDamageable(t, 2, withMachines(func(int) replicated.StateMachine { return new(verbose) }), func(c *damageable) {
+			var calls sync.WaitGroup
+			for range count {
+				calls.Go(func() { must(c.nodes[2].Apply(c.within(time.Minute), []byte("1"))) })
+			}
+			calls.Wait()
+			var last *replicated.Future
+			for range 4 * count {
+				last = c.nodes[2].Submit(c.within(time.Minute), []byte("1"))
+			}
+			must(last.Result())
+			c.sum = 5 * count
+			before := c.nodes[1].Status().Applied
+			time.Sleep(time.Minute)
+			if count == 1 {
+				require.Equal(t, before, c.nodes[1].Status().Applied, "small results are worth no record")
+				return
+			}
+			require.Equal(t, before+2, c.nodes[1].Status().Applied, "one record for each session")
+			require.NoError(t, c.nodes[1].Snapshot(c.within(time.Minute)))
+			latest, _, err := snapshot.Latest(c.disk(1), dataLogDir)
+			require.NoError(t, err)
+			require.Less(t, len(must(fs.ReadFile(c.disk(1), path.Join(dataLogDir, latest.FileName())))), verboseResult)
+
+			c.add(2, 1) // both sessions still work
+			must(c.nodes[2].Submit(c.within(time.Minute), []byte("1")).Result())
+			c.sum++
+			c.requireCurrent(1, 2)
+		})
+	}
 }

@@ -48,7 +48,7 @@ type stream struct {
 	// slowdown is the time of a batch as a multiple of its own work, while it shares an overloaded machine.
 	slowdown float64
 
-	// Only the stream's goroutine uses these. It has a session of its own, since it decides the floor alone.
+	// Only the stream's goroutine uses these while it runs. It has a session of its own, since it decides the floor alone.
 	session session.ID
 	isOpen  bool
 	nextSeq uint64

@@ -325,6 +325,18 @@ func (m *Machine) SessionsWithResults() (ids []ID) {
 	return ids
 }
 
+// ResultBytes returns the size of the results that a session keeps.
+func (m *Machine) ResultBytes(id ID) (size int) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if e := m.find(id); e != nil {
+		for _, r := range e.Value.(*session).results.all() {
+			size += len(r.value)
+		}
+	}
+	return size
+}
+
 // Executed counts the commands that Apply has executed. It must not overlap with Apply.
 func (m *Machine) Executed() int { return m.executed }
 
