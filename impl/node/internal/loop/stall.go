@@ -175,7 +175,7 @@ func (st *stepper) Lost(c *peers.Conn, cause error) {
 	}
 	advice := "check the leader's log, and the network for packet loss and MTU problems"
 	if errors.Is(cause, io.EOF) || errors.Is(cause, syscall.ECONNRESET) || errors.Is(cause, syscall.EPIPE) { // a lost packet closes nothing
-		advice = "it closes them, as a node does while it waits for a repair, so check its log"
+		advice = "it closes them, as a node does while it stops or waits for a repair, so check its log"
 	}
 	st.stall(StallResponseLost, "leader %d at %s accepts connections, but the last %d fetches failed (%v): %s",
 		c.Peer, c.Addr, st.stalls.lost, cause, advice)
