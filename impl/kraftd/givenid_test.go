@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/internal/shared/kraftdconfig"
+	"github.com/quorate/quorate/internal/shared/launch"
 	"github.com/quorate/quorate/internal/simulation/simhost"
 )
 
@@ -36,6 +37,39 @@ func TestDiscoveryComparesTheGivenClusterID(t *testing.T) {
 			} else {
 				require.Empty(t, stored.ClusterID)
 				require.Contains(t, log.String(), "correct the variable or the addresses")
+			}
+		})
+	}
+}
+
+func TestUnformattedVotersCreateTheGivenCluster(t *testing.T) {
+	for given, counts := range map[string]bool{"4L6g3nShT-eMCtK--X86sw": true, "prod-eu-1": false} {
+		simulate(t, func(t *testing.T) {
+			world := simhost.NewWorld(1, simhost.Hardware{Window: 1 << 20})
+			var computers []*simhost.Computer
+			for i, name := range []string{"a.test", "b.test", "c.test"} {
+				c := world.NewComputer(name)
+				settings := kraftdconfig.Controller(i+1, name+":9093", "/data").With(
+					"controller.quorum.voters=1@a.test:9093,2@b.test:9093,3@c.test:9093", "quorate.unformatted.voters=true",
+					"unstable.feature.versions.enable=true")
+				require.NoError(t, fs.WriteFile(c.Disk(), "/settings", []byte(settings.String())))
+				computers = append(computers, c)
+			}
+			for _, run := range []string{"first start", "restart"} {
+				var processes []*simhost.Process
+				var logs []*launch.Buffer
+				for _, c := range computers {
+					p := c.Start("CLUSTER_ID=" + given)
+					processes, logs = append(processes, p), append(logs, runOnHost(p.Host, io.Discard))
+				}
+				time.Sleep(20 * time.Second)
+				killAll(processes...)
+				for i, c := range computers {
+					stored, err := metaprops.Read(c.Disk(), "/data")
+					require.NoError(t, err, logs[i].String())
+					require.Equal(t, counts, stored.ClusterID == given, stored.ClusterID)
+					require.Contains(t, logs[i].String(), "msg=registered", run)
+				}
 			}
 		})
 	}
