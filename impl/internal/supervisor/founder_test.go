@@ -203,6 +203,10 @@ func TestNoSecondFounder(t *testing.T) {
 			// The late voter might have lost its disk instead, so both wait for the third, and say so.
 			assert.Contains(t, c.output(), "this voter's disk is new, but the quorum is not")
 			assert.Contains(t, follower.output(), "its disk is new, so it does not vote")
+			c.process.Kill()
+			restart(t, c, 15*time.Second) // on its stored floor, which no damage has caused
+			assert.Contains(t, get(t, w, c.name+httpPort, "/readyz"), "this voter's disk is new, but the quorum is not")
+			assert.NotContains(t, c.output(), "damaged-file")
 			restart(t, leader, 15*time.Second)
 			assertVote(t, w, a, b, c)
 		},
