@@ -126,6 +126,7 @@ func TestJoiningMachineHasOtherData(t *testing.T) {
 		{"data", "data", ""},
 		{large, large, ""},
 		{"", "data", "holds other data"},
+		{"seed 1", "seed 2", "holds other data"},
 		{"", large, "holds other data"},
 		{large, "", "more data in Config.Machine than a record holds"},
 	} {
