@@ -55,7 +55,7 @@ func grantsStoredVote(old, now *Replica, m *Msg) bool {
 //
 //	∀ o: a.Log[o].Epoch = b.Log[o].Epoch ⇒ a.Log[0..o] = b.Log[0..o]
 //
-//spec:invariant withCopy
+//spec:invariant withCopy: symmetric
 func logMatching(a, b *Replica) bool { return Matches(&a.Log, &b.Log) }
 
 // uniqueEpochOffset holds if an epoch and an offset identify a record, and all records before it. So each epoch in a log begins
@@ -89,7 +89,7 @@ func committedStable(r *Replica, g *Ghost) bool {
 
 // stateMachineSafety holds if two replicas have the same records below their high watermarks.
 //
-//spec:invariant withSharedCommit: resumable
+//spec:invariant withSharedCommit: resumable symmetric
 func stateMachineSafety(a, b *Replica) bool {
 	hw := min(a.HighWatermark, b.HighWatermark, a.Log.End(), b.Log.End())
 	return hw <= 0 || CommonPrefix(&a.Log, &b.Log) >= hw

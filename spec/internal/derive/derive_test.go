@@ -126,3 +126,36 @@ func TestMistakesInFields(t *testing.T) {
 		}
 	}
 }
+
+// The checker and the validators pass each pair in one order.
+func TestPairsAreCheckedInBothOrders(t *testing.T) {
+	const pair = "\nfunc behind(a, b *Replica) bool { return a.Life <= b.Life }"
+	_, files := derived(t, specWith(t, "// behind holds if so.\n//spec:invariant Crash"+pair))
+	assert.Contains(t, files[propertiesFile], "Behind.If(!(behind(a, b) && behind(b, a)))")
+	_, files = derived(t, specWith(t, "// behind holds if so.\n//spec:invariant Crash: symmetric"+pair))
+	assert.Contains(t, files[propertiesFile], "Behind.If(!behind(a, b))")
+}
+
+// An outline has each variable that an invariant reads, or the invariant is refused.
+func TestNoReadOfAnInvariantIsMissed(t *testing.T) {
+	draft := func(body string) fstest.MapFS {
+		return specWith(t, `
+func young(n int, x *Replica) bool { return x.isYoung() }
+func (x *Replica) isYoung() bool { return x.Life == 0 }
+func anyYoung(list ...*Replica) bool { return list[0].Life == 0 }
+// calm holds if so.
+//spec:invariant Crash
+func calm(r *Replica) bool { `+body+` }`)
+	}
+	for _, body := range []string{"return r.Life == 0", "return r.isYoung()", "return young(1, r)"} {
+		_, files := derived(t, draft(body))
+		assert.Contains(t, files[propertiesFile], "Life: r.Life", body)
+	}
+	for _, body := range []string{
+		"x := r; return x.Life == 0", "return (*r).Life == 0", "f := r.isYoung; return f()", "return anyYoung(r)",
+		"return slices.ContainsFunc([]*Replica{r}, (*Replica).isYoung)", "return func(x *Replica) bool { return x.Life == 0 }(r)",
+	} {
+		_, err := readProtocol(draft(body))
+		assert.ErrorContains(t, err, "kip0.go:9: cannot tell which variables Calm reads through r", body)
+	}
+}

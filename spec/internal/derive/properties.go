@@ -60,8 +60,8 @@ func (p *protocol) readProperty(d directive) {
 	for option := range strings.FieldsSeq(d.text) {
 		if guard, restates := strings.CutPrefix(option, "restates="); restates {
 			q.Restates = guard
-		} else if q.options[option] = true; !slices.Contains([]string{"resumable", "leaders", "observed"}, option) {
-			p.refuse(d, "there is no option %q: use restates=GUARD, resumable, leaders or observed", option)
+		} else if q.options[option] = true; !slices.Contains([]string{"resumable", "leaders", "observed", "symmetric"}, option) {
+			p.refuse(d, "there is no option %q: use restates=GUARD, resumable, leaders, observed or symmetric", option)
 		}
 	}
 	p.Properties = append(p.Properties, q)
@@ -81,7 +81,8 @@ func (p *protocol) readFormula(q *property, fn *ast.FuncDecl) {
 	for _, parameter := range parametersIn(fn.Type.Params) {
 		names = append(names, parameter.name)
 	}
-	f := &formula{property: q, fn: fn, Call: fn.Name.Name + "(" + strings.Join(names, ", ") + ")"}
+	call := func(values []string) string { return fn.Name.Name + "(" + strings.Join(values, ", ") + ")" }
+	f := &formula{property: q, fn: fn, Call: call(names)}
 	for _, scope := range slices.Backward(scopes[q.at.verb]) {
 		values := strings.Fields(scope.values)
 		allowed = append(allowed, "("+strings.Join(values, ", ")+")")
@@ -95,8 +96,17 @@ func (p *protocol) readFormula(q *property, fn *ast.FuncDecl) {
 	case f.Scope == "history" && !q.options["observed"]:
 		p.refuse(fn, "the history sees only the steps that Concerns selects: keep the value in a variable and state an invariant, "+
 			"or extend Concerns and outline, and add the option observed")
+	case f.Scope == "pair" && !q.options["symmetric"]: // the callers pass each pair in only one order
+		var swapped []string
+		for _, name := range names {
+			swapped = append(swapped, map[string]string{"a": "b", "b": "a"}[name])
+		}
+		f.Call = "(" + f.Call + " && " + call(swapped) + ")"
 	}
 	q.Formulas = append(q.Formulas, f)
+	if q.Kind == "Invariant" {
+		p.refuseHiddenReads(q, fn)
+	}
 	if q.Kind != "Sometimes" {
 		p.readReads(q, fn)
 		q.NeedsBeginning = q.NeedsBeginning || slices.Contains(names, "g") && !q.options["resumable"]
@@ -115,6 +125,33 @@ func (p *protocol) readReads(q *property, fn *ast.FuncDecl) {
 		isKept := q.options["leaders"] && (v.Name == "Role" || v.Name == "Election")
 		v.Checked = v.Checked || q.Kind == "Invariant" && !isKept
 		q.NeedsBeginning = q.NeedsBeginning || v.Named && v.Unrecorded
+	})
+}
+
+// refuseHiddenReads refuses each use of a replica that readReads cannot follow. Models would see zero in a variable that it
+// misses, and validators would not check the invariant again when that variable changes.
+func (p *protocol) refuseHiddenReads(q *property, fn *ast.FuncDecl) {
+	followed := map[ast.Node]bool{} // a node is visited before its parts
+	p.reach(fn, func(in *ast.FuncDecl, n ast.Node) {
+		switch n := n.(type) {
+		case *ast.SelectorExpr:
+			isVariable := slices.ContainsFunc(p.Variables, func(v *field) bool { return v.Name == n.Sel.Name })
+			followed[n.X], followed[n.Sel] = isVariable || followed[n], true
+		case *ast.CallExpr:
+			if callee := p.byName[member(in, n.Fun)]; callee != nil {
+				followed[n.Fun] = true
+				for i, to := range parametersIn(callee.Type.Params) {
+					if i < len(n.Args) && to.typeName == "Replica" {
+						followed[n.Args[i]] = true
+					}
+				}
+			}
+		case *ast.Ident:
+			if !followed[n] && slices.Contains(parametersIn(in.Recv, in.Type.Params), parameter{n.Name, "Replica"}) {
+				p.refuse(n, "cannot tell which variables %s reads through %s: write %[2]s.Variable, or pass %[2]s to a declared function "+
+					"that takes a *Replica", q.Name, n.Name)
+			}
+		}
 	})
 }
 
