@@ -51,9 +51,13 @@ func (m *Monitor) Step(move *Move, cut *Cut) contract.PropSet {
 		bad = bad.Or(m.checkHistory(move, cut, changed))
 	}
 	if changed && !cut.GuessedLogs {
+		var needsCut contract.PropSet // the protocol's own invariants of pairs also hold between states of different times
+		if cut.Inconsistent {
+			needsCut = PropertiesOfKIPs
+		}
 		for _, other := range cut.Replicas {
 			if other != move.Now {
-				bad = bad.Or(ViolatedByPair(move.Now, other))
+				bad = bad.Or(ViolatedByPair(move.Now, other).Without(needsCut))
 			}
 		}
 	}
@@ -63,8 +67,8 @@ func (m *Monitor) Step(move *Move, cut *Cut) contract.PropSet {
 // checkHistory updates the history, and checks each replica whose verdict may have changed.
 func (m *Monitor) checkHistory(move *Move, cut *Cut, changed bool) (bad contract.PropSet) {
 	now := move.Now
-	grew := false
-	if Concerns(move.Old, now) {
+	grew, noted := false, Concerns(move.Old, now)
+	if noted {
 		exposed, chosen := m.Exposed.End(), m.Chosen.End()
 		bad = m.Violated(cut.Quorum, cut.Replicas, move.Old, now)
 		m.Note(cut.Quorum, cut.Replicas, move.Old, now)
@@ -73,6 +77,8 @@ func (m *Monitor) checkHistory(move *Move, cut *Cut, changed bool) (bad contract
 	for _, r := range cut.Replicas {
 		if grew || changed && r == now {
 			bad = bad.Or(m.violatedBy(r))
+		} else if noted && PropertiesOfKIPs.Any() { // they may read any part of the history
+			bad = bad.Or(m.violatedBy(r).And(PropertiesOfKIPs))
 		}
 	}
 	if now.Role == Leader && now.HighWatermark > 0 && now.Election.Epoch >= m.resumedIn {
