@@ -200,6 +200,11 @@ func (v *validator) streamResult(engine *stream.Engine, f *stream.Failure, omitt
 			len(gaps), gaps[0].Why)
 		res.Verdict = Undecided
 		res.Rejection = &Rejection{File: gaps[0].File, Line: gaps[0].Line, Node: gaps[0].Node, Why: why}
+	case c.Cleared != nil:
+		why := "this restart lacks the durable " + strings.Join(c.Cleared.Variables, ", ") + ". Either the node has not stored that, " +
+			"or its previous process cleared it in events that are missing: stop the node cleanly to tell which"
+		res.Verdict = Undecided
+		res.Rejection = &Rejection{File: c.Cleared.File, Line: c.Cleared.Line, Node: c.Cleared.Node, Why: why}
 	case s.Events == 0:
 		it := &engine.Files.Nodes[0].Item
 		res.Verdict = Undecided

@@ -13,10 +13,11 @@ func (v *validator) noteUnknown(res *Result) {
 	if beginsLate || s.Stream != nil && s.Stream.WithHistory < s.Events {
 		s.NeedBeginning = kraft.PropertyNames(kraft.NeedBeginning)
 	}
-	// The validator has taken these values for zero, which may be what the event contradicts.
+	wasKilled := s.Stream != nil && s.Stream.Unclosed > 0
+	// The validator has taken these values for zero, or for unchanged, which may be what the event contradicts.
 	var guessed []string
 	for _, n := range kraft.NamedVariables {
-		if n.Unrecorded && beginsLate || n.IsSwitch && s.Stream == nil && len(s.Unlogged) > 0 {
+		if n.Unrecorded && (beginsLate || n.Durable && wasKilled) || n.IsSwitch && s.Stream == nil && len(s.Unlogged) > 0 {
 			guessed = append(guessed, n.Name)
 		}
 	}

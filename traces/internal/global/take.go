@@ -233,7 +233,7 @@ func (ws *Engine) note(w *State, n int, digest uint64) {
 func SendsOnly(move *kraft.Move) bool {
 	switch move.Action {
 	case kraft.ActionSendVoteRequest, kraft.ActionSendBeginQuorumEpoch, kraft.ActionSendEndQuorumEpoch, kraft.ActionSendFetch:
-		return !step.NamedDiffer(move.Old, move.Now, false)
+		return !move.Action.UsesKIP() && !step.NamedDiffer(move.Old, move.Now, false)
 	}
 	return false
 }

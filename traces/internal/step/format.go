@@ -57,6 +57,17 @@ func (m *Members) Replica(r *kraft.Replica) string {
 	if r.Role == kraft.Follower {
 		fmt.Fprintf(&b, ", has fetched %v", r.HasFetched)
 	}
+	for _, n := range kraft.NamedVariables {
+		for i := range n.Len() {
+			switch value := n.Get(r, i); {
+			case value == 0:
+			case n.PerReplica:
+				fmt.Fprintf(&b, ", %s %d:%s", n.Name, m.Node(kraft.ID(i+1)), namedText(m, &n, value))
+			default:
+				fmt.Fprintf(&b, ", %s %s", n.Name, namedText(m, &n, value))
+			}
+		}
+	}
 	return b.String()
 }
 
@@ -126,7 +137,9 @@ func (v *Verifier) guarded(g kraft.Guard, r *kraft.Replica, args kraft.Args, m *
 	case kraft.PartInRange:
 		return fmt.Sprintf("%d bytes from %d of %d", args.Count, m.Position, args.Size)
 	case kraft.IsReceiving, kraft.SnapshotReceived, kraft.SnapshotWanted:
-		return fmt.Sprintf("fetching %s of %d, log start %d, log end %d, hw %d", r.Fetching.String(), r.Fetching.Size, r.LogStart, r.Log.End(), r.HighWatermark)
+		f := &r.Fetching
+		return fmt.Sprintf("fetching %s from %d up to %d of %d, log start %d, log end %d, hw %d",
+			f.Snapshot, v.Members.Node(f.From), f.Position, f.Size, r.LogStart, r.Log.End(), r.HighWatermark)
 	case kraft.NoUncommittedChange, kraft.NotInVoterSet, kraft.InVoterSet, kraft.NotLastVoter, kraft.IsStatic, kraft.IsDynamic:
 		return fmt.Sprintf("voter %d, voters %v, hw %d, log %s", v.Members.Node(args.Voter), v.Members.nodeIDs(v.Ctx.VotersOf(r)), r.HighWatermark, RunsText(v.Members.RecordedAs(r.Log.Runs())))
 	case kraft.EpochCommitted:

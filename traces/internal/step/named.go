@@ -102,17 +102,19 @@ func compareNamed[T any](c *Comparison, m *Members, at string, declared []kraft.
 	}
 }
 
-func namedDifference[T any](m *Members, at string, n *kraft.Named[T], index int, want, seen int64) Difference {
-	text := func(value int64) string {
-		switch n.Type {
-		case "Set":
-			return fmt.Sprint(m.nodeIDs(kraft.Set(value)))
-		case "ID":
-			value = int64(m.Node(kraft.ID(value)))
-		}
-		return strconv.FormatInt(value, 10)
+// namedText formats a value, using node ids.
+func namedText[T any](m *Members, n *kraft.Named[T], value int64) string {
+	switch n.Type {
+	case "Set":
+		return fmt.Sprint(m.nodeIDs(kraft.Set(value)))
+	case "ID":
+		value = int64(m.Node(kraft.ID(value)))
 	}
-	d := Difference{Field: at + "." + n.Name, Spec: text(want), Trace: text(seen)}
+	return strconv.FormatInt(value, 10)
+}
+
+func namedDifference[T any](m *Members, at string, n *kraft.Named[T], index int, want, seen int64) Difference {
+	d := Difference{Field: at + "." + n.Name, Spec: namedText(m, n, want), Trace: namedText(m, n, seen)}
 	if n.PerReplica && index < len(m.IDs) {
 		d.Field += fmt.Sprintf(" of node %d", m.IDs[index])
 	}
@@ -132,11 +134,28 @@ func NamedDiffer(a, b *kraft.Replica, onlyDurable bool) bool {
 	return false
 }
 
-// ForgetNamed clears the named variables that a crash loses.
-func ForgetNamed(r *kraft.Replica) {
+// ForgetNamed clears the named variables that a crash loses, and the durable ones too if the disk is new.
+func ForgetNamed(r *kraft.Replica, isNewDisk bool) {
 	for _, n := range kraft.NamedVariables {
-		for index := 0; index < n.Len() && !n.Durable && !n.IsSwitch; index++ {
+		for index := 0; index < n.Len() && (isNewDisk || !n.Durable) && !n.IsSwitch; index++ {
 			n.Set(r, index, 0)
 		}
 	}
+}
+
+// KeepDurable gives now, the stated replica after a gap, the durable named variables of old that it cannot state. If the replica
+// took no step in the gap, it gives all, so that its restart is compared with them. Otherwise it returns those that have become
+// zero: either the missing steps have cleared them, or the disk has not kept them.
+func KeepDurable(old, now *kraft.Replica, tookNoStep bool) (cleared []string) {
+	for _, n := range kraft.NamedVariables {
+		for index := 0; index < n.Len() && n.Durable; index++ {
+			was := n.Get(old, index)
+			if tookNoStep || n.Unrecorded {
+				n.Set(now, index, was)
+			} else if was != 0 && n.Get(now, index) == 0 && !slices.Contains(cleared, n.Name) {
+				cleared = append(cleared, n.Name)
+			}
+		}
+	}
+	return cleared
 }

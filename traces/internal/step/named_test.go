@@ -52,14 +52,14 @@ func TestNamedValuesAreCompared(t *testing.T) {
 
 func TestMalformedNamedValues(t *testing.T) {
 	for want, fields := range map[string][]event.Field{
-		`declares no "other"`:  {{Name: "other", Number: 1}},
-		"set must have":        {{Name: "set", Number: 1}},
-		"id must have":         {{Name: "id", Replicas: []int32{4, 7}}},
-		"number must have":     {{Name: "number", Replicas: []int32{4}}},
-		"each must have":       {{Name: "each", Number: 1}},
-		"names nodes [5]":      {{Name: "set", Replicas: []int32{5}}},
+		`declares no "other"`:   {{Name: "other", Number: 1}},
+		"set must have":         {{Name: "set", Number: 1}},
+		"id must have":          {{Name: "id", Replicas: []int32{4, 7}}},
+		"number must have":      {{Name: "number", Replicas: []int32{4}}},
+		"each must have":        {{Name: "each", Number: 1}},
+		"names nodes [5]":       {{Name: "set", Replicas: []int32{5}}},
 		"number is given twice": {{Name: "number", Number: 1}, {Name: "number", Number: 2}},
-		"each is given twice":  {{Name: "each", Replicas: []int32{4}}, {Name: "each", Replicas: []int32{4}}},
+		"each is given twice":   {{Name: "each", Replicas: []int32{4}}, {Name: "each", Replicas: []int32{4}}},
 	} {
 		assert.ErrorContains(t, checkNamed(&Members{IDs: []int32{4, 7}}, declaredValues(), fields), want)
 	}

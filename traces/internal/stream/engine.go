@@ -3,8 +3,8 @@ package stream
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"io"
+	"slices"
 
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/spec/kraft"
@@ -63,6 +63,16 @@ type Counts struct {
 	Keys []Key
 	// Clusters lists the cluster ids with which replicas have run, in the order of their first use.
 	Clusters []Cluster
+	// Cleared is the first such place, or nil.
+	Cleared *Cleared
+}
+
+// Cleared is a place where durable variables that are recorded by name have become zero, and events may be missing before it.
+type Cleared struct {
+	Node      int32
+	File      string
+	Line      int64
+	Variables []string
 }
 
 // Failure is the reason why validation ends early. If only Node is set, its event is not a step.

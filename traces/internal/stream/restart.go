@@ -105,6 +105,9 @@ func (s *Engine) begin(n int, e *event.Event) *Failure {
 			}
 			return f
 		}
+		if cleared := step.KeepDurable(r, &now, restarts && g.complete); cleared != nil && s.Counts.Cleared == nil {
+			s.Counts.Cleared = &Cleared{Node: e.Node.ID, File: d.source.Item.File, Line: d.source.Item.Line, Variables: cleared}
+		}
 	}
 	return s.replace(n, e, &now, empty)
 }
@@ -186,7 +189,7 @@ func (s *Engine) replace(n int, e *event.Event, now *kraft.Replica, empty bool) 
 	s.w.OmittedSend[n], s.w.Reading[n] = false, 0
 	if e.Attach == nil { // the role must follow from the disk
 		r.Role, r.Granted, r.HighWatermark = kraft.Down, 0, kraft.Unknown
-		step.ForgetNamed(r)
+		step.ForgetNamed(r, empty && e.Inc == 1)
 		return s.restart(n, e)
 	}
 	s.Step.Begins[n] = new(*e)
