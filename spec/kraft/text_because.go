@@ -46,7 +46,7 @@ func becauseOfVariables(property int, old, now []*Replica, g *Ghost) (list []str
 		var texts []string
 		for _, v := range replicaVariables {
 			if slices.Contains(variablesRead[p.Name], v.field.Name) {
-				texts = append(texts, fmt.Sprintf("%s = %+v", v.name, replicaVariables.value(v.name, r)))
+				texts = append(texts, v.name+" = "+valueText(v.name, r))
 			}
 		}
 		return cmp.Or(strings.Join(texts, ", "), "no variable that the property reads")
@@ -63,6 +63,30 @@ func becauseOfVariables(property int, old, now []*Replica, g *Ghost) (list []str
 		}
 	}
 	return list
+}
+
+// valueText returns the value of a variable, with the names of its switches and replicas.
+func valueText(name string, r *Replica) string {
+	if i := slices.IndexFunc(NamedVariables, func(n Named[Replica]) bool { return n.Name == name }); i >= 0 {
+		n := &NamedVariables[i]
+		zero := "0"
+		if n.PerReplica || n.Type == "ID" || n.Type == "Set" {
+			zero = "none"
+		} else if n.Type == "bool" {
+			zero = "no"
+		}
+		return cmp.Or(n.text(r), zero)
+	}
+	if name != "version" {
+		return fmt.Sprintf("%+v", replicaVariables.value(name, r))
+	}
+	var switches []string
+	for _, f := range features {
+		if r.Version&f.bit != 0 {
+			switches = append(switches, f.name)
+		}
+	}
+	return "{" + strings.Join(switches, " ") + "}"
 }
 
 // ViolatedClause implements contract.ClauseNamer.

@@ -42,3 +42,16 @@ func TestPairsOfDraftsNeedAConsistentCut(t *testing.T) {
 	assert.Zero(t, violatedByElection(log, &other, true)&LogMatching)
 	assert.NotZero(t, violatedByElection(log, &other, false)&LogMatching)
 }
+
+func TestCounterexamplesNameSwitchesAndReplicas(t *testing.T) {
+	before := NamedVariables
+	defer func() { NamedVariables = before }()
+	NamedVariables = []Named[Replica]{
+		{Name: "asker", Type: "ID", Get: func(*Replica, int) int64 { return 0 }},
+		{Name: "asked", Type: "bool", PerReplica: true, Get: func(_ *Replica, i int) int64 { return oneIf(i == 1) }},
+	}
+	r := NewReplica(ReplicaA, PreVote|DoubtsDisk)
+	for name, want := range map[string]string{"version": "{pre-vote doubts}", "asker": "none", "asked": "B:yes", "logStart": "0"} {
+		assert.Equal(t, want, valueText(name, &r))
+	}
+}
