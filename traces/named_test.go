@@ -87,6 +87,26 @@ func TestUnrecordedDurableVariableIsUnknownAfterAKill(t *testing.T) {
 	}
 }
 
+func TestSwitchesOfAnUntracedNodeAreUnknown(t *testing.T) {
+	before := kraft.NamedVariables
+	defer func() { kraft.NamedVariables = before }()
+	kraft.NamedVariables = []kraft.Named[kraft.Replica]{{
+		Name: "draft", Type: "bool", IsSwitch: true,
+		Get: func(r *kraft.Replica, _ int) int64 { return int64(r.Life) },
+		Set: func(r *kraft.Replica, _ int, v int64) { r.Life = uint8(v) },
+	}}
+	state := event.State{More: []event.Field{{Name: "draft", Number: 1}}}
+	events := []event.Event{
+		{Node: event.Node{ID: 1}, Inc: 1, Seq: 1, Action: "Restart", State: state},
+		{Node: event.Node{ID: 1}, Inc: 1, Seq: 2, Action: "BecomeLeader", State: state},
+	}
+	for hidden, want := range []Verdict{Rejected, Undecided} {
+		res, err := Validate([]Input{Events("node-1", events)}, Options{Run: &Run{Voters: []int32{1, 2}}, Hidden: hidden})
+		require.NoError(t, err)
+		assert.Equal(t, want, res.Verdict, "%+v", res.Rejection)
+	}
+}
+
 func TestRejectionShowsNamedVariables(t *testing.T) {
 	res := validateProcesses(t, process{epoch: 1, kept: 5, stops: true}, process{epoch: 1})
 	require.NotNil(t, res.Rejection)

@@ -17,7 +17,7 @@ func (v *validator) noteUnknown(res *Result) {
 	// The validator has taken these values for zero, or for unchanged, which may be what the event contradicts.
 	var guessed []string
 	for _, n := range kraft.NamedVariables {
-		if n.Unrecorded && (beginsLate || n.Durable && wasKilled) || n.IsSwitch && s.Stream == nil && len(s.Unlogged) > 0 {
+		if n.Unrecorded && (beginsLate || n.Durable && wasKilled) || n.IsSwitch && s.Stream == nil && v.guessesNode() {
 			guessed = append(guessed, n.Name)
 		}
 	}
@@ -30,4 +30,14 @@ func (v *validator) noteUnknown(res *Result) {
 		res.Verdict = Undecided
 		res.Rejection.Why += "; but no event has the values of " + strings.Join(guessed, ", ") + ": record every node from its first start"
 	}
+}
+
+// guessesNode reports whether a node that has no trace may take hidden steps. No event shows the switches with which it takes them.
+func (v *validator) guessesNode() bool {
+	for n := range v.members.IDs {
+		if v.opt.Hidden > 0 && v.queue.Nodes[n].Source == nil {
+			return true
+		}
+	}
+	return false
 }
