@@ -40,7 +40,9 @@ func (e *Program) actions() []simcluster.Action {
 		faults = append(faults, c.Rush(e.rush), simcluster.Action{Name: "mixed-calls", EveryRun: true, Allowed: isOpen, Do: e.mixCalls})
 	}
 	return append(faults, []simcluster.Action{
-		ofMachine("stall-machine", func(r simcluster.Random, m *machine) { m.stalledUntil = c.Now() + c.Outage(r) }),
+		ofMachine("stall-machine", func(r simcluster.Random, m *machine) {
+			m.stalledUntil = max(m.stalledUntil, c.Now()+c.Outage(r)) // a call that already waits does not end earlier
+		}),
 		ofMachine("overload", func(r simcluster.Random, m *machine) {
 			m.slowUntil = c.Now() + c.Outage(r)
 			for i := range burstSize {
