@@ -3,6 +3,7 @@ package kraft
 import (
 	"cmp"
 	"encoding/binary"
+	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/checker/contract"
@@ -14,6 +15,20 @@ import (
 //   - SnapshotInProgress as 16 bits inside Snapshots;
 //   - LaterConfirmations in the leader's own entry of End, as four bits for each replica, complemented.
 var formerCheckpoints = former.Checkpoints(contract.Conversion{Zero: Replica{}, Load: loadFormer, Save: saveFormer})
+
+// inReleasedOrder joins lists of constants, and sorts them as 0.11 had them. Newer ones follow. The name of a model with
+// settings has them in this order, and identifies its checkpoints.
+func inReleasedOrder(lists ...[]Constant) []Constant {
+	order := strings.Fields(`voters observers pre-vote epochs adds removes updates changing begins-static crashes stand records lost-disks
+		old-disks rejoins reads resignations late snapshots snapshot-parts in-flight immediate silent formed merge-flush slow-flush queue
+		stays-down bootstrap check-quorum park pipeline omits-leader skips-epochs settles asks-others slow-snapshots overlap-reads start
+		unexcused lost-records damaged any-in-flight sets`)
+	all := slices.Concat(lists...)
+	slices.SortStableFunc(all, func(a, b Constant) int {
+		return cmp.Compare(uint(slices.Index(order, a.Name)), uint(slices.Index(order, b.Name)))
+	})
+	return all
+}
 
 const formerCountBits = 4
 

@@ -15,7 +15,7 @@ import (
 type Constant = module.Constant[Model]
 
 // Constants lists the constants of every model, in printing order.
-var Constants = slices.Concat([]Constant{
+var Constants = inReleasedOrder([]Constant{
 	module.Text("voters", "1 to 7", func(m *Model) string { return strconv.Itoa(m.Voters) }, resized(func(m *Model) *int { return &m.Voters }, 1)),
 	module.Text("observers", "0 to 6", func(m *Model) string { return strconv.Itoa(m.Observers) }, resized(func(m *Model) *int { return &m.Observers }, 0)),
 	module.Number("epochs", 1, MaxStarts, func(m *Model) *Epoch { return &m.Epochs }),
