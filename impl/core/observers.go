@@ -1,8 +1,8 @@
 package core
 
 // No commit needs an observer, but answering hundreds of them takes as long as many commits. So their fetches are
-// answered after the voters', in order of arrival, and only a few in each tick. A response has everything that was
-// written meanwhile, so an observer lags by one round at most, however fast the log grows.
+// answered after the voters', in order of arrival, and only a few in each tick. A response has what was written
+// meanwhile, up to its MaxBytes. If that leaves a rest, the next fetch does not wait for a turn.
 
 const (
 	// busyTurns is the number of observers that are answered in a tick while clients write, and idleTurns otherwise.
@@ -33,7 +33,7 @@ func (q *observerQueue) park(f *parkedFetch) {
 func (r *Replica) observerCount() int { return len(r.lead.progress) - (len(r.voters) - 1) }
 
 // awaitsTurn reports whether an observer's fetch is parked even if there are records for it. It is not if the previous
-// response could not hold the rest of the log, or the observer would fall further behind.
+// response could not hold the rest of the log, since the observer would then fall further behind.
 func (r *Replica) awaitsTurn(m *Message) bool {
 	if r.observerCount() <= busyTurns {
 		return false

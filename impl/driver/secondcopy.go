@@ -16,7 +16,7 @@ import (
 // from which a start or a running node restores it. That file also notes an offset that is committed, and after a clean stop
 // the end of the log, so that a log which has lost its end is recognized.
 //
-// Invariant: replica-state never has an older election state than quorum-state.
+// Invariant: replica-state never has an older election state than quorum-state, unless Kafka has run on the directory since.
 
 // secondCopy mirrors the file replica-state, for [Config].SecondCopy.
 type secondCopy struct {

@@ -33,8 +33,8 @@ func (c *Ctx) heard(r *Replica, m *Msg) {
 }
 
 // heardOfLeader resets the timer of a follower that never stands, when a peer refuses its request but names the same leader. That
-// timer only makes it ask others, so it now tries its leader again (KAFKA-19354). A replica that may stand keeps its timer,
-// since voters name a lost leader until they have elected another.
+// timer only makes it ask others, so it now tries its leader again. In Kafka, an observer ignores the timer instead (KAFKA-19354).
+// A replica that may stand keeps its timer, since voters name a lost leader until they have elected another.
 //
 // Rules:
 //
