@@ -55,7 +55,8 @@ func election() *module.Module {
 			return "", fmt.Errorf("replaying the counterexample on the unmutated protocol: %w", err)
 		}
 		if parting.Action != known.Action || parting.Guard != known.Guard {
-			return "", fmt.Errorf("the counterexample first differs from the unmutated protocol at %s, want %s", parting, Parting{Step: parting.Step, Action: known.Action, Guard: known.Guard})
+			return "", fmt.Errorf("the counterexample of %d steps first differs from the unmutated protocol at %s, so the mutation needs Action: kraft.Action%s, Guard: kraft.%s",
+				len(trace)-1, parting, parting.Action, parting.Guard)
 		}
 		return parting.String(), nil
 	}

@@ -66,7 +66,7 @@ func (r *refutation) walk(t *testing.T) {
 func TestReasonsAreSearched(t *testing.T) {
 	var record strings.Builder
 	for _, m := range explainedModules() {
-		r := newRefutation(m, func(row guards.Row) bool { return !row.IsSearched(m.Name) })
+		r := newRefutation(m, func(row guards.Row) bool { return !row.IsSearched(m.Name) || *updateReasons && isOfKIP(m, row) })
 		if !*updateReasons {
 			assert.Empty(t, r.standing, "run make protocol, which searches these reasons of %s", m.Name)
 			continue
