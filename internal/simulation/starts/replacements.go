@@ -48,9 +48,8 @@ type replacementScript struct {
 
 var (
 	losingScripts = []replacementScript{
-		{"a new disk and lagging voters", func(r *Replacement) { r.loseMajority(r.reformat) }},
 		{"new disks for a majority", (*Replacement).reformatMajority},
-		{"an old copy of a disk", func(r *Replacement) { r.loseMajority(nil) }},
+		{"an old copy of a disk", (*Replacement).restoreOldCopy},
 		{"a dynamic voter formatted as a quorum of its own", (*Replacement).reformatStandalone},
 	}
 	healthyScripts = []replacementScript{
@@ -217,25 +216,22 @@ func (r *Replacement) reformat(n *node) {
 	r.must(n.format(clusterid.OfA))
 }
 
-// loseMajority commits on a bare majority. One of those voters then loses its disk, and elects a leader with the others. If
-// replace is nil, it gets an old copy.
-func (r *Replacement) loseMajority(replace func(*node)) {
-	r.form(replace == nil && r.oneIn(2))
+// restoreOldCopy commits on a bare majority. One of those voters then gets an old copy of its disk, and elects a leader with the
+// others. With an empty disk it would take a floor, and nothing would be lost.
+func (r *Replacement) restoreOldCopy() {
+	r.form(r.oneIn(2))
 	r.work()
 	r.moveLeader(r.Voters - 1)
 	lagging, victim := r.voters[:r.Voters/2], r.voters[r.Voters/2]
 	r.catchUp()
 	r.end(lagging...)
-	if replace == nil {
-		backup := victim.Disk().(*fs.Double).Clone()
-		replace = func(n *node) {
-			r.wipe(n)
-			for _, dir := range dirs {
-				r.must(simhost.Copy(n.Disk(), dir, backup, dir))
-			}
+	backup := victim.Disk().(*fs.Double).Clone()
+	r.lose(r.voters[:r.Voters/2+1], func() {
+		r.wipe(victim)
+		for _, dir := range dirs {
+			r.must(simhost.Copy(victim.Disk(), dir, backup, dir))
 		}
-	}
-	r.lose(r.voters[:r.Voters/2+1], func() { replace(victim) })
+	})
 }
 
 func (r *Replacement) reformatMajority() {
