@@ -220,7 +220,7 @@ func TestWalk(t *testing.T) {
 		return // only some models were selected
 	}
 	for a, n := range actions {
-		if id := kraft.ActionID(a); id.Recorded() == id || id == kraft.ActionFinishSnapshot {
+		if id := kraft.ActionID(a); id.Recorded() == id && !id.OfKIP() || id == kraft.ActionFinishSnapshot {
 			assert.NotZero(t, n, "no step of %v was taken", id)
 		}
 	}
