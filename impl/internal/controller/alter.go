@@ -141,6 +141,19 @@ func (c *Controller) drain() {
 		for _, ch := range group {
 			close(ch.done)
 		}
+		c.awaitAnswered(len(group))
+	}
+}
+
+// awaitAnswered gives the clients of a slow commit time to send their next changes, which would otherwise miss the next
+// batch and wait for two commits. It takes half of [pipeline.linger], so that the batch still joins the pipeline's next group.
+func (c *Controller) awaitAnswered(answered int) {
+	q := &c.changes
+	q.mu.Lock()
+	clients := answered + len(q.waiting)
+	q.mu.Unlock()
+	if t := c.term.Load(); t != nil && clients > 1 {
+		time.Sleep(t.pipeline.linger() / 2)
 	}
 }
 

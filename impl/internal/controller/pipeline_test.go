@@ -230,30 +230,47 @@ func TestLargeDecision(t *testing.T) {
 
 // Clients that send one request after the other wait for about one slow commit each time, not two.
 func TestSlowCommits(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		const clients, requests, latency = 5, 20, 30 * time.Millisecond
-		k := newCluster(t)
-		defer k.resign()
-		k.hold()
-		go func() {
-			for range k.q.begun {
-				time.Sleep(latency)
-				k.q.wait <- struct{}{}
-			}
-		}()
-		defer close(k.q.begun)
-		began := time.Now()
-		var all sync.WaitGroup
-		for range clients {
-			all.Go(func() {
-				for range requests {
-					time.Sleep(time.Millisecond)
-					assert.NoError(t, k.c.decide(t.Context(), ordinary, func(*image.Image, *brokers.Env) [][]byte { return [][]byte{metadata.AppendNoOp(nil)} }))
+	decide := func(t *testing.T, k *cluster, _ int) {
+		assert.NoError(t, k.c.decide(t.Context(), ordinary, func(*image.Image, *brokers.Env) [][]byte { return [][]byte{metadata.AppendNoOp(nil)} }))
+	}
+	configure := func(t *testing.T, k *cluster, request int) { // such changes have a queue of their own
+		codes, _ := alter(k.c, false, fmt.Sprint("metrics m interval.ms = ", 1000+request))
+		assert.Equal(t, []int16{0}, codes)
+	}
+	type client = func(t *testing.T, k *cluster, request int)
+	for name, clients := range map[string][]client{
+		"decisions": {decide, decide, decide, decide, decide},
+		"changes":   {configure, configure, configure, configure, configure},
+		"both":      {decide, decide, configure, configure, configure},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				const requests, latency = 20, 30 * time.Millisecond
+				k := newCluster(t)
+				defer k.resign()
+				k.hold()
+				go func() {
+					for range k.q.begun {
+						time.Sleep(latency)
+						k.q.wait <- struct{}{}
+					}
+				}()
+				defer close(k.q.begun)
+				began := time.Now()
+				var all sync.WaitGroup
+				for i, send := range clients {
+					all.Go(func() {
+						time.Sleep(time.Duration(i) * time.Microsecond) // the others miss the first one's commit
+						for request := range requests {
+							time.Sleep(time.Millisecond)
+							send(t, k, i*requests+request)
+						}
+					})
 				}
+				all.Wait()
+				require.Less(t, time.Since(began), requests*latency*13/10)
+				time.Sleep(latency)
 			})
-		}
-		all.Wait()
-		require.Less(t, time.Since(began), requests*latency*13/10)
-		time.Sleep(latency)
-	})
+		})
+	}
 }
