@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/internal/copies"
 	"github.com/quorate/quorate/impl/internal/lastrun"
@@ -293,8 +292,8 @@ func (h *healer) becomeAnotherReplica(rest *history) error {
 	d, meta, former := h.dir, h.own.meta, h.own.meta.Directory
 	election, err := quorumstate.Encode(noVote(h.own.epoch()), 0, nil)
 	d.check(err)
-	if h.Replacing != nil {
-		d.do(func() error { return h.Replacing(core.DirectoryID(former)) })
+	if h.KeepsFormerIDs {
+		meta.Other = withFormerID(meta)
 	}
 	d.remove(metaprops.CopyName) // it must never bring the former id back
 	meta.Directory = metaprops.NewDirectoryID()

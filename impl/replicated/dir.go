@@ -192,7 +192,7 @@ func (c *Config) removeLeftovers(fsys fs.FS) error {
 	if err := lastrun.Forget(fsys, c.Dir); err != nil {
 		return err
 	}
-	for _, name := range []string{joiningFile, formerIDsFile, resultsFromFile, path.Join(metadata.LogDir, snapshot.ID{}.FileName())} {
+	for _, name := range []string{joiningFile, formerIDsFile, replacedFile, resultsFromFile, path.Join(metadata.LogDir, snapshot.ID{}.FileName())} {
 		if err := fsys.Remove(path.Join(c.Dir, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}

@@ -108,7 +108,8 @@ type Node struct {
 	run           uint32
 	hasOwnSession atomic.Bool
 
-	source    source // of a restore, until Open has succeeded
+	formerIDs []string // the directory ids that repairs have replaced
+	source    source   // of a restore, until Open has succeeded
 	rollback  *rollback
 	beginning beginning
 

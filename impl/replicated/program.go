@@ -43,7 +43,7 @@ func (p *program) Configure(previous *node.Node) (node.Config, recovery.HealOpti
 	if p.cfg.Restore != "" {
 		cfg.Repair, cfg.ShortageTimeout = false, 0 // the directory is new, or is refused
 	}
-	heal := recovery.HealOptions{Replacing: n.noteFormerID}
+	heal := recovery.HealOptions{KeepsFormerIDs: true}
 	if n.machine.OnDisk() {
 		heal.CanLoad, heal.Rewinding = n.canLoad, n.noteRewind
 		heal.NeedsSnapshot = !n.canLoad(nil, 0)
@@ -89,6 +89,7 @@ func (p *program) prepareFirst(ctx context.Context, d *directory) (err error) {
 		}
 	}
 	n.cfg.ClusterID, n.cfg.Directory = d.meta.ClusterID, core.DirectoryID(d.meta.Directory)
+	n.formerIDs = recovery.FormerIDs(d.meta)
 	if p.cfg.Metrics != nil {
 		tracker := metrics.NewTracker(n.key(), nil)
 		if err := p.cfg.Metrics.Register(tracker); err != nil {

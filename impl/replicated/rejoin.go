@@ -8,38 +8,40 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/driver"
 	"github.com/quorate/quorate/impl/fs"
 )
 
-// A node that has lost its vote gets a new directory id from the repair. If it was a voter, it removes its former entry from
-// the voters, and joins again.
+// A node that has lost its vote gets a new directory id from the repair, which keeps the former one in meta.properties. If it
+// was a voter, it removes its former entry from the voters, and joins again.
 
-// formerIDsFile lists the directory ids that the node had before, one on each line, until no voter has any of them.
+// replacedFile holds the node's directory id once it has seen that no voter has any of its former ids. If the file is lost, the
+// node only asks the leader again.
+const replacedFile = "replaced"
+
+// formerIDsFile is where releases up to 0.11 list the former ids, one on each line, until no voter has any of them.
 const formerIDsFile = "former-directory-ids"
 
-func (n *Node) formerIDs() ([]string, error) {
-	text, err := fs.ReadFile(fileSystem(&n.cfg), path.Join(n.cfg.Dir, formerIDsFile))
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
+// unsettledIDs returns the node's former directory ids, unless it knows that no voter has any of them.
+func (n *Node) unsettledIDs() ([]string, error) {
+	fsys := fileSystem(&n.cfg)
+	listed, err := fs.ReadFile(fsys, path.Join(n.cfg.Dir, formerIDsFile))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
 	}
-	return strings.Fields(string(text)), err
-}
-
-// noteFormerID implements Replacing of [recovery.HealOptions].
-func (n *Node) noteFormerID(id core.DirectoryID) error {
-	ids, err := n.formerIDs()
-	if err != nil {
-		return err
+	ids := strings.Fields(string(listed))
+	if v, ok := n.node.State().VoterSet.Find(n.cfg.ID); len(n.formerIDs) == 0 || ok && v.Key == n.key() {
+		return ids, nil
 	}
-	text := strings.Join(append(ids, id.String()), "\n") + "\n"
-	return fs.WriteFile(fileSystem(&n.cfg), path.Join(n.cfg.Dir, formerIDsFile), []byte(text))
+	if text, err := fs.ReadFile(fsys, path.Join(n.cfg.Dir, replacedFile)); err == nil && string(text) == n.cfg.Directory.String() {
+		return ids, nil
+	}
+	return append(ids, n.formerIDs...), nil
 }
 
 // removeFormerSelf removes the voter that this node was under another directory id. It reports whether the node must join.
 func (n *Node) removeFormerSelf(ctx context.Context) (joins bool, err error) {
-	ids, err := n.formerIDs()
+	ids, err := n.unsettledIDs()
 	if len(ids) == 0 || err != nil {
 		return false, err
 	}
@@ -57,11 +59,14 @@ func (n *Node) removeFormerSelf(ctx context.Context) (joins bool, err error) {
 			return false, fmt.Errorf("remove this node's former directory id from the voters: %w", err)
 		}
 	}
-	return joins, fsys.Remove(path.Join(n.cfg.Dir, formerIDsFile))
+	if err := fsys.Remove(path.Join(n.cfg.Dir, formerIDsFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return false, err
+	}
+	return joins, fs.WriteFile(fsys, path.Join(n.cfg.Dir, replacedFile), []byte(n.cfg.Directory.String()))
 }
 
 // formerSelfTrouble reports a voter that has this node's id and address, but another directory. The quorum then tolerates one
-// failure fewer. If the list of former ids is lost, the node cannot tell that it was that voter, so an operator must remove it.
+// failure fewer. If that is none of its former ids, the node cannot tell that it was that voter, so an operator must remove it.
 // This is not part of [Node.trouble], since it explains no failed call.
 func (n *Node) formerSelfTrouble() string {
 	v, listed := n.node.State().VoterSet.Find(n.cfg.ID)

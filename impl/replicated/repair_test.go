@@ -18,6 +18,7 @@ import (
 
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/log"
+	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/quorumstate"
 	"github.com/quorate/quorate/impl/recovery"
@@ -203,17 +204,93 @@ func TestRepairKeepsTheVote(t *testing.T) {
 	})
 }
 
+// loseVote lets a stopped node repair a lost vote, and ends its Open before it has changed the voters.
+func (c *damageable) loseVote(id int) {
+	c.remove(id, "quorum-state", "replica-state")
+	const message = "continues with a new directory id"
+	before := strings.Count(c.logs.String(), message)
+	ctx, cancel := context.WithCancel(c.within(time.Minute))
+	go func() {
+		defer cancel()
+		for strings.Count(c.logs.String(), message) == before && ctx.Err() == nil {
+			time.Sleep(100 * time.Microsecond)
+		}
+	}()
+	_, err := replicated.Open(ctx, c.config(id))
+	require.ErrorIs(c.t, err, context.Canceled)
+}
+
+// replaceDirectoryID gives a stopped node another id, and returns the former one, of which the directory keeps no note.
+func (c *damageable) replaceDirectoryID(id int) string {
+	meta := must(metaprops.Read(c.disk(id), dataDir))
+	former := meta.Directory
+	meta.Directory = metaprops.NewDirectoryID()
+	c.remove(id, metaprops.CopyName)
+	c.write(id, metaprops.FileName, meta.Encode())
+	return former.String()
+}
+
+func (c *damageable) requireVoter(id int) {
+	status := c.nodes[id].Status()
+	require.Contains(c.t, status.Voters, replicated.Member{ID: id, Addr: c.addr(id), Directory: status.Directory})
+	require.Len(c.t, status.Voters, len(c.computers))
+}
+
+func TestNodeReplacesItsFormerSelfAfterFurtherDamage(t *testing.T) {
+	onDamageable(t, 3, nil, func(c *damageable) {
+		c.add(1, 10)
+		c.requireCurrent(3)
+		c.close(3)
+		voters, names := c.nodes[1].Status().Voters, must(c.disk(3).List(dataDir))
+		c.loseVote(3)
+		c.loseVote(3) // the voter's id is now the last but two
+		require.Equal(c.t, voters, c.nodes[1].Status().Voters)
+		for _, name := range must(c.disk(3).List(dataDir)) {
+			if !slices.Contains(names, name) {
+				c.remove(3, name)
+			}
+		}
+		require.NoError(c.t, c.open(time.Minute, 3))
+		c.requireVoter(3)
+		c.requireCurrent(3)
+
+		c.close(1, 2, 3)
+		c.remove(3, "replaced")
+		require.NoError(c.t, c.open(time.Minute, 3), "a voter restarts without a leader")
+	})
+}
+
+func TestRemovedNodeStaysRemovedAfterItLosesItsVote(t *testing.T) {
+	onDamageable(t, 3, nil, func(c *damageable) {
+		require.NoError(c.t, c.nodes[1].Remove(c.within(time.Minute), 3))
+		c.requireCurrent(3)
+		c.close(3)
+		c.loseVote(3)
+		require.NoError(c.t, c.open(time.Minute, 3))
+		require.Len(c.t, c.nodes[1].Status().Voters, 2)
+		c.close(1, 2, 3)
+		require.NoError(c.t, c.open(time.Minute, 3), "it has asked a leader once, and restarts without one")
+	})
+}
+
+func TestNodeReplacesAFormerSelfThatAnEarlierReleaseHasListed(t *testing.T) {
+	onDamageable(t, 3, nil, func(c *damageable) {
+		c.requireCurrent(3)
+		c.close(3)
+		list := dataDir + "/former-directory-ids"
+		require.NoError(c.t, fs.WriteFile(c.disk(3), list, []byte(c.replaceDirectoryID(3)+"\n")))
+		require.NoError(c.t, c.open(time.Minute, 3))
+		c.requireVoter(3)
+		require.False(c.t, fs.Exists(c.disk(3), list))
+	})
+}
+
 func TestNodeReportsThatItsFormerSelfIsStillAVoter(t *testing.T) {
 	onDamageable(t, 3, nil, func(c *damageable) {
 		c.add(1, 10)
 		c.requireCurrent(3)
 		c.close(3)
-		c.remove(3, "quorum-state", "replica-state")
-		go func() { // the list is lost as soon as the repair has written it
-			for c.disk(3).Remove(dataDir+"/former-directory-ids") != nil && c.t.Context().Err() == nil {
-				time.Sleep(100 * time.Microsecond)
-			}
-		}()
+		c.replaceDirectoryID(3)
 		require.NoError(c.t, c.open(time.Minute, 3))
 		c.requireCurrent(3)
 		require.Contains(c.t, c.nodes[3].Status().Trouble, "this node is no voter")
