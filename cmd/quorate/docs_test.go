@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -50,6 +51,7 @@ func TestCommandsOfTheManual(t *testing.T) {
 		require.NoError(t, err)
 		pages = append(pages, found...)
 	}
+	pages = slices.DeleteFunc(pages, func(page string) bool { return filepath.Base(page) == "add-a-kip.md" }) // TestAddAKIP runs those
 	command := regexp.MustCompile("(?m)(?:^ *|`|=1 )(?:go run \\./(?:cmd|spec)/|bin/)?quorate(?:/kraft)? ((?:'[^']*'|[^'`\n])+?)(?:`|  |$)")
 	parsed := regexp.MustCompile(`^[\w-]+( check| -file)?$| -follow |^defects |^explore |^kafka (test|play|steer|check)\b`)
 	const (
