@@ -9,6 +9,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/impl/fs"
@@ -30,7 +31,7 @@ const ValidatedEvents = "checked: trace event"
 // validate writes a run's files, and applies the checks that need the whole run. It sets the run's failure.
 func (job Job) validate(run *simcluster.Cluster, p program) error {
 	dirs, err := exportNodes(run, job.Dir, func(n *simcluster.Node) bool {
-		return isKraftd(job.Program) && !run.KeepsDamage(n) || run.Failure != nil
+		return isKraftd(job.Program) && run.HasIdentity(n) || run.Failure != nil
 	})
 	err = errors.Join(err, export(job.Dir, run.World.Shared, simhost.SharedDir))
 	if err != nil {
@@ -55,7 +56,8 @@ func (job Job) validate(run *simcluster.Cluster, p program) error {
 	if k, ok := p.(*controllers.Program); ok && run.Failure == nil {
 		run.Failure = checkDecisions(k.Decisions(), run.Counts)
 	}
-	if run.Failure == nil && isKraftd(job.Program) && !run.Refused {
+	// If damage has left no directory to read, the metadata has no verdict, and none of its records counts as checked.
+	if run.Failure == nil && isKraftd(job.Program) && !run.Refused && slices.ContainsFunc(run.Nodes, run.HasIdentity) {
 		run.Failure = checkMetadata(dirs, run.Counts)
 	}
 	return nil

@@ -40,13 +40,23 @@ func (h *harm) needsOperator() bool {
 	return lostIdentity || h.isStaticVoter && h.hasLost(quorumstate.FileName, "replica-state")
 }
 
-// KeepsDamage reports whether a trial has damaged a node's meta.properties together with its copy. Only the operator of a
-// rebuild restores that file, although the node may run on what is left of it.
+// KeepsDamage reports whether a trial has damaged a node's meta.properties together with its copy, and no operator has rebuilt
+// the node. It may still run on what is left of that file, or have restored it from memory.
 func (c *Cluster) KeepsDamage(n *Node) bool {
 	if c.trial == nil || c.trial.outcome == TrialRebuilt {
 		return false
 	}
 	return c.trial.victims[n] != nil && c.trial.victims[n].hasLost(metaprops.FileName, metaprops.CopyName)
+}
+
+// HasIdentity reports whether a node's meta.properties is fit for the tools that read its directory.
+func (c *Cluster) HasIdentity(n *Node) bool {
+	if !c.KeepsDamage(n) {
+		return true
+	}
+	name := path.Join(DataDir, metaprops.FileName)
+	content, err := fs.ReadFile(n.Computer.Disk(), name)
+	return err == nil && len(content) > 0 && bytes.Equal(content, c.trial.before[n][name])
 }
 
 // damageDisk damages one file, several files or the whole log directory. It ends the trial if that is not tolerated.
