@@ -102,6 +102,7 @@ func (c *cluster) tryBugs(n *member, a kraft.ActionID, m *kraft.Msg, args kraft.
 // unmetBugs has the mutations that change no step of the walk, each with its reason.
 var unmetBugs = map[string]string{
 	"NuRaft-112":                "it changes no action, but the network of the models of liveness; in the walk, no request times out",
+	"new-voter-adopts-epoch":    "a core drops such a response without a step. The simulated runs of returning nodes have it, and are validated",
 	"old-response-lowers-floor": "a response to an earlier process never reaches a core, since its connection has ended",
 	"pipeline-counts-sent":      "no leader of the walk is distant enough to pipeline; the simulated programs are, and their runs are validated",
 }

@@ -167,7 +167,7 @@ func (c *cluster) boot(n *member) error {
 func (c *cluster) config(n *member) core.Config {
 	m := c.g.Model
 	cfg := core.Config{
-		ID: core.ReplicaID(n.id), PreVote: m.PreVote.Has(n.id), Trace: true,
+		ID: core.ReplicaID(n.id), PreVote: m.PreVote.Has(n.id), DoubtsDisk: m.DoubtsDisk.Has(n.id), Trace: true,
 		ElectionTimeout: longTimeout, FetchTimeout: longTimeout, RequestTimeout: never, RetryBackoff: 1,
 		MaxFetchWait: longTimeout / 2, MaxSnapshotBytes: 100, ElectionBackoffMax: longTimeout, Seed: uint64(n.id) + uint64(n.life)<<8,
 		MaxBatchRecords: batchLimit, MaxBatchBytes: batchLimit,

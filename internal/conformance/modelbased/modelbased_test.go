@@ -98,6 +98,7 @@ var small = []walked{
 	{exchanges("to-dynamic-three", kraft.Model{Voters: 3, Removes: 1, Changing: kraft.JustB, BeginsStatic: true}, kraft.JustA), 3450},
 	{exchanges("floor-crash", kraft.Model{Voters: 2, Losses: 1, Crashes: 1, Damaged: kraft.JustB}, kraft.JustA), 370},
 	{exchanges("floor-founder", kraft.Model{Voters: 1, Observers: 1, Adds: 1, Losses: 1, Damaged: kraft.JustA}, kraft.JustA), 120},
+	{exchanges("new-voter", kraft.Model{Voters: 3, DoubtsDisk: kraft.JustC}, kraft.JustA), 530},
 	{exchanges("add-pre-votes", kraft.Model{Voters: 2, Observers: 1, PreVote: kraft.All(3), Adds: 1}, kraft.JustA), 2440},
 	{kraft.Model{
 		Name: "floor-reached-alone", Voters: 2, Epochs: 2, Losses: 1, Resigns: 1, Damaged: kraft.JustB, InFlight: 1, Silent: silent,

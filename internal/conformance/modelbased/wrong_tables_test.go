@@ -216,7 +216,9 @@ var wrongResponses = []fault[answer]{
 	{"a fetch that is served without a leader", func(a *answer, r *kraft.Replica) bool {
 		return a.Kind == core.Fetch && r.Election.Leader == kraft.Nobody
 	}},
-	{"no log end for a floor", func(a *answer, r *kraft.Replica) bool { return r.AsksEnd() && a.Kind == core.Fetch }},
+	{"no log end for a floor", func(a *answer, r *kraft.Replica) bool {
+		return r.AsksEnd() && a.Kind == core.Fetch && a.request.acceptor == r.Election.Leader // another peer only names the leader
+	}},
 	{"pipelined records that the log has", func(a *answer, r *kraft.Replica) bool {
 		if !a.continuesLog(r) || r.Log.End() == 0 {
 			return false
