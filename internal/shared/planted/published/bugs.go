@@ -253,7 +253,7 @@ var Bugs = []planted.Fault{
 	}},
 	// The edit records refusals. As in etcd, a new epoch, a leader, a majority of refusals and a restart clear them.
 	{Name: "etcd-8346", Subject: "election", Edits: []planted.Edit{
-		after("kraft/model_symmetry.go", "to.End = p.offsets(&r.End)\n", "to.Denied = p.set(r.Denied)\n"),
+		after("kraft/model_derived.go", "to.Granted = p.set(x.Granted)\n", "to.Denied = p.set(x.Denied)\n"),
 		before("kraft/election.go", "\tif c.Require(Tallying, tallies)",
 			"if tallies && !m.Granted && !r.Granted.Has(m.Src) {\nr.Denied = r.Denied.With(m.Src)\n"+
 				"if v := c.VoterSet(r); (r.Denied & v).Len() > v.Len()/2 {\nr.Denied = 0\n}\n}\n"),
@@ -267,7 +267,7 @@ var Bugs = []planted.Fault{
 // fields adds the state that some bugs need, since a bug behind a switch can only change functions.
 var fields = []planted.Edit{
 	after("kraft/data_snapshots.go", "\tUnflushed bool\n", "spare uint8\n"),
-	after("kraft/state.go", "\tGranted Set\n", "Denied Set\nAfterDenied [7]byte\n"),
+	before("kraft/state.go", "\t// HasFetched is set", "Denied Set\nAfterDenied [7]byte\n"),
 }
 
 // replace returns an edit of a file under spec.
