@@ -111,6 +111,17 @@ func TestAListWithoutAnEpochJoinsNothing(t *testing.T) {
 	}
 }
 
+// A wrong epoch just below a snapshot costs no batch above it, and one just above is still found.
+func TestASnapshotConfirmsTheBatchAfterIt(t *testing.T) {
+	for offset, want := range map[int][]int32{2: {1, 1}, 3: nil} {
+		d := cluster(t, "e1 v21 +a s +b +c !")
+		markStopped(t, d)
+		segment, begin, _ := batchBounds(t, d, "n1", offset)
+		require.NoError(t, d.Flip(segment, begin+lastByteOfEpoch, 2))
+		require.Equal(t, want, provenEpochs(t, d, 1), "damage at offset %d", offset)
+	}
+}
+
 // The batch at offset 3 is the last of epoch 1, and no intact batch comes just before it.
 func TestTheEpochOfALoneDataBatchIsChecked(t *testing.T) {
 	const trimmed, whole = "e1 v21 +a S | +b e6 +c !", "e1 v21 +a | +b e6 +c !"

@@ -212,7 +212,8 @@ func (r *replica) dropBatches(contradicted string, isWrong func(run []batch, i i
 }
 
 // checkEpochs removes batches with an impossible epoch. If two adjacent batches contradict each other, either may be wrong, so
-// both are removed. No neighbour confirms the only intact batch of an epoch, so that is compared with the snapshots and a list
+// both are removed, unless a snapshot that ends between them confirms the later one.
+// No neighbour confirms the only intact batch of an epoch, so that is compared with the snapshots and a list
 // of the epochs. It reports whether the list agrees with all batches that open an epoch.
 func (r *replica) checkEpochs(epochs []log.EpochStart) (agrees bool) {
 	follows := func(a, b *batch) bool {
@@ -221,7 +222,8 @@ func (r *replica) checkEpochs(epochs []log.EpochStart) (agrees bool) {
 	r.dropBatches("the next batch, the previous batch, or "+quorumstate.FileName, func(run []batch, i int) bool {
 		b := &run[i]
 		isImpossible := b.epoch <= 0 || r.election != nil && b.epoch > r.election.Epoch
-		return isImpossible || i > 0 && !follows(&run[i-1], b) || i+1 < len(run) && !follows(b, &run[i+1])
+		isConfirmed := !b.opensEpoch() && r.epochContinuedAt(b.base, nil) == b.epoch
+		return isImpossible || i > 0 && !isConfirmed && !follows(&run[i-1], b) || i+1 < len(run) && !follows(b, &run[i+1])
 	})
 	agrees = len(epochs) > 0
 	r.dropBatches("leader-epoch-checkpoint", func(run []batch, i int) bool {
