@@ -88,8 +88,26 @@ func (q *mixed) loseLog(t *testing.T, leader, m *member) {
 	leader.setConfigs(t, 3) // the snapshot may cover the whole log, and logs are compared only after it
 }
 
+// formatBesideKafka formats a kraftd with a metadata.version that this release of Kafka knows.
+func formatBesideKafka(t *testing.T, m *member, cluster string) {
+	release := kafka.version[:strings.LastIndex(kafka.version, ".")]
+	kraftdRun(t, "format", "-config", m.config(t), "-cluster-id", cluster, "-release-version", release)
+}
+
+// replaceDisk gives a kraftd that follows an empty disk. It takes a floor, and the leader must refill its log before it votes again.
+func (q *mixed) replaceDisk(t *testing.T, leader, m *member, cluster string) {
+	t.Helper()
+	m.process.Kill()
+	m.damaged = true
+	require.NoError(t, os.RemoveAll(m.dir))
+	formatBesideKafka(t, m, cluster)
+	q.start(t, m)
+	m.awaitRegistered(t)
+	leader.setConfigs(t, 3)
+}
+
 // TestMixedQuorum checks that two kraftd nodes and a Kafka controller elect leaders of both kinds, replicate,
-// survive SIGKILL of either kind, send each other snapshots, and keep identical logs. Kafka must log no error.
+// survive SIGKILL of either kind, send each other snapshots, refill a new disk, and keep identical logs. Kafka must log no error.
 func TestMixedQuorum(t *testing.T) {
 	// The timeouts make Kafka win most elections, except the one after it was killed. Kafka's short election
 	// timeout makes it stand first when there is no leader. Its long fetch timeout makes it stand last after a
@@ -101,7 +119,7 @@ func TestMixedQuorum(t *testing.T) {
 		map[string]string{"controller.quorum.election.timeout.ms": "500", "controller.quorum.fetch.timeout.ms": "2500", between: "2000"})}
 	cluster := "interop-mixed-quorum-0"
 	for _, m := range q.members[:2] {
-		m.formatKraftd(t, cluster)
+		formatBesideKafka(t, m, cluster)
 	}
 	q.members[2].formatKafka(t, cluster)
 	for _, id := range []int{3, 1, 2} {
@@ -112,6 +130,7 @@ func TestMixedQuorum(t *testing.T) {
 	kafka, _ := q.killUntilLedBy(t, true)
 	kafka.setConfigs(t, 50)
 	q.loseLog(t, kafka, q.members[0])
+	q.replaceDisk(t, kafka, q.members[1], cluster)
 	_, s := awaitLeader(t, q.members)
 	requireSameLogs(t, q.members, s.highWatermark)
 	q.kill(t, kafka)
