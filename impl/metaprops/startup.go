@@ -51,14 +51,14 @@ type Decision struct {
 	// DropLog means that the log may belong to another cluster. A broker removes it before anything is
 	// fetched. A controller may have acknowledged it as a voter, and must refuse to start instead.
 	DropLog bool
-	// Row is the matching row of the table in docs/kip-1262.md.
+	// Row is the matching row of the table in docs/protocol/cluster-id.md.
 	Row string
 }
 
 // ErrNotFormatted is wrapped by the error for directories that must be formatted first.
 var ErrNotFormatted = errors.New("not formatted")
 
-// Decide implements the startup table in docs/kip-1262.md. The set is the result of [Load], with the metadata log's
+// Decide implements the startup table in docs/protocol/cluster-id.md. The set is the result of [Load], with the metadata log's
 // directory first. The function newID generates directory ids. Errors name the files, which are left unchanged.
 func (s Set) Decide(o Start, newID func() DirectoryID) (Decision, error) {
 	if len(s.Dirs) == 0 {

@@ -37,7 +37,7 @@ func idGenerator() func() DirectoryID {
 	}
 }
 
-// TestTable checks each row of the startup table in docs/kip-1262.md, for bootstrap controllers and for other
+// TestTable checks each row of the startup table in docs/protocol/cluster-id.md, for bootstrap controllers and for other
 // nodes.
 func TestTable(t *testing.T) {
 	for _, c := range []struct {

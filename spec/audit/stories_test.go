@@ -55,6 +55,9 @@ func TestStories(t *testing.T) {
 	page := template.New("without.md.tmpl").Funcs(template.FuncMap{
 		"stories": func(i int) string { return storiesOf(t, explainedModules()[i], string(stored)) },
 		"rows":    rowsOfActions,
+		"run": func(model, id, property string) string {
+			return keptBesideDraft(string(stored), runOfRule(t, model, id, property))
+		},
 	})
 	var want strings.Builder
 	require.NoError(t, template.Must(page.ParseFiles("testdata/without.md.tmpl")).Execute(&want, nil))
@@ -73,23 +76,64 @@ func storiesOf(t *testing.T, m *module.Module, stored string) string {
 		if !assert.NoError(t, err) || !assert.NotNil(t, v, "no counterexample: quorate check %s", storyFlags(row)) {
 			continue
 		}
-		var b strings.Builder
-		fmt.Fprintf(&b, "#### %s\n\nWithout this guard, %s.\n\n```text\n", guards.Heading(m.Name, row.Guard), row.Text)
-		for i, step := range v.Trace {
-			assert.True(t, i == 0 || step.Sentence != "", "%s: the step %s has no sentence", row.Guard, step.Step)
-			if step.Sentence != "" {
-				fmt.Fprintf(&b, "%2d  %s\n", i, strings.Join(report.Fold(step.Sentence, 120), "\n    "))
-			}
-		}
-		var ending []string
-		for _, fact := range v.Because {
-			ending = append(ending, strings.ToUpper(fact[:1])+fact[1:]+".")
-		}
-		ending = append(ending, fmt.Sprintf("This violates `%s`: %s.", v.Property, v.Doc))
-		fmt.Fprintf(&b, "```\n\n%s\n\n`quorate check %s`", strings.Join(ending, " "), storyFlags(row))
-		sections = append(sections, keptBesideDraft(stored, b.String()))
+		head := fmt.Sprintf("#### %s\n\nWithout this guard, %s.", guards.Heading(m.Name, row.Guard), row.Text)
+		sections = append(sections, keptBesideDraft(stored, story(t, head, v, "check "+storyFlags(row))))
 	}
 	return strings.Join(sections, "\n\n")
+}
+
+// runOfRule returns the section with the counterexample of a mutation. The model may be a live one, or be followed by settings.
+func runOfRule(t *testing.T, model, id, property string) string {
+	name, settings, _ := strings.Cut(model, " ")
+	flags := fmt.Sprintf("-model %s -mutate %s -property %s", strings.ReplaceAll(model, " ", " -set "), id, property)
+	options := checker.Options{Workers: 1, SkipValidation: true, Properties: []string{property}, MaxDistinct: maxStoryStates}
+	for _, m := range explainedModules() {
+		mutation, ok := m.MutationNamed(id)
+		if !ok {
+			continue
+		}
+		head := fmt.Sprintf("#### %s\n\nUnder this rule, %s.", id, mutation.Title)
+		if live, ok := module.Named(m.Lives, func(l *module.Live) bool { return l.Name == name }); ok {
+			result, err := m.RunLive(live, id, options)
+			require.NoError(t, err)
+			require.NotEmpty(t, result.Violations, flags)
+			return story(t, head, &result.Violations[0], "live "+flags)
+		}
+		found, ok := m.ModelNamed(name)
+		require.True(t, ok, "%s has no model %s", m.Name, name)
+		found, err := found.Set(module.Settings(settings))
+		require.NoError(t, err)
+		run, err := found.New(module.Variant{Mutation: id})
+		require.NoError(t, err)
+		result, err := run.Run(options)
+		require.NoError(t, err)
+		require.NotEmpty(t, result.Violations, flags)
+		return story(t, head, &result.Violations[0], "check "+flags)
+	}
+	require.FailNow(t, "there is no mutation "+id)
+	return ""
+}
+
+// story prints a counterexample below a head, and the command of quorate that finds it.
+func story(t *testing.T, head string, v *report.Violation, command string) string {
+	var b strings.Builder
+	b.WriteString(head + "\n\n```text\n")
+	for i, step := range v.Trace {
+		assert.True(t, i == 0 || step.Sentence != "", "%s: the step %s has no sentence", command, step.Step)
+		if step.Sentence != "" {
+			fmt.Fprintf(&b, "%2d  %s\n", i, strings.Join(report.Fold(step.Sentence, 120), "\n    "))
+		}
+	}
+	var ending []string
+	if v.Loop != nil {
+		ending = append(ending, fmt.Sprintf("The steps after step %d repeat for ever.", *v.Loop))
+	}
+	for _, fact := range v.Because {
+		ending = append(ending, strings.ToUpper(fact[:1])+fact[1:]+".")
+	}
+	ending = append(ending, fmt.Sprintf("This violates `%s`: %s.", v.Property, v.Doc))
+	fmt.Fprintf(&b, "```\n\n%s\n\n`quorate %s`", strings.Join(ending, " "), command)
+	return b.String()
 }
 
 // keptBesideDraft returns the stored form of a section, if a draft may be the only reason why it differs. A draft's variables

@@ -4,7 +4,7 @@ import "github.com/quorate/quorate/checker/contract"
 
 // This file defines the guarantees that properties.go lists, and the goals that depend on a cluster.
 
-// startTable implements the table of starts in docs/kip-1262.md row by row, independently of Ctx.decide.
+// startTable implements the table of starts in docs/protocol/cluster-id.md row by row, independently of Ctx.decide.
 func startTable(n *Node, r2 bool, r *Rules) (fatal bool, id ID) {
 	meta, data := n.Meta[metadataDir], n.Meta[dataDir]
 	voter := n.Role == StaticVoter || n.Zero == Yes

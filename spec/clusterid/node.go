@@ -10,7 +10,7 @@ type verdict struct {
 	drops  bool // the node drops its log
 }
 
-// decide applies the table of starts (docs/kip-1262.md) to the directories.
+// decide applies the table of starts (docs/protocol/cluster-id.md) to the directories.
 func (x *Ctx) decide(n *Node) verdict {
 	fatal := verdict{fatal: true}
 	boot := x.Rules.IsBootstrap(n)
@@ -85,7 +85,8 @@ func (n *Node) discard() {
 }
 
 // WriteMeta makes a node replace the meta.properties of a directory, at its start or after Adopt. Data directories are
-// written first, so the metadata directory has the new file only after all others were tried.
+// written first, so the metadata directory has the new file only after all others were tried. V2 marks a file as the
+// node's own: kraftd writes version=2 only while it has no cluster id, and version=1 with one.
 func (x *Ctx) WriteMeta(n *Node, d int) bool {
 	if !x.Require(WriteMeta, IsWriting, n.Stage == Writing) ||
 		!x.Require(WriteMeta, IsOnline, n.online(d)) ||

@@ -83,7 +83,7 @@ var Properties = []contract.Property{
 	{Name: "ZeroMatches", Subject: "SetMemory", Doc: "a running controller has the id of its zero checkpoint"},
 	{Name: "RunningSurvives", Kind: contract.Always, Subject: "PeerError", Doc: "a voter does not exit because a peer is misconfigured"},
 	{Name: "SnapshotCarriesID", Subject: "TakeSnapshot", Doc: "a snapshot has the id that the records before it have set"},
-	{Name: "StartTable", Kind: contract.Always, Doc: "a starting node runs, looks for its id or exits, as the startup table of docs/kip-1262.md says", Subject: "Start"},
+	{Name: "StartTable", Kind: contract.Always, Doc: "a starting node runs, looks for its id or exits, as the startup table of docs/protocol/cluster-id.md says", Subject: "Start"},
 
 	{Name: "LearnedByFetch", Kind: contract.Sometimes, Doc: "a node learns its id from a record"},
 	{Name: "LearnedFromSnapshot", Kind: contract.Sometimes, Doc: "a node learns its id from a snapshot"},

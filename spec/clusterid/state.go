@@ -59,7 +59,8 @@ func idOf(k int) ID { return ID(k + 1) }
 type Form uint8
 
 // Values of Form. Broken, VersionZero (version 0 without an id) and WithoutID (version 1 without its required id)
-// are unusable. Format writes V1, which has a cluster id. A node writes V2 itself, in which that id is optional.
+// are unusable. V1 is a file that format has written, which has a cluster id. V2 is one that the node has written itself, with
+// or without the id. KIP-1262 gives both of those version 2, and kraftd only the one without an id: the other gets version 1.
 const (
 	Missing Form = iota
 	Broken

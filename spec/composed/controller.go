@@ -10,7 +10,8 @@ import (
 
 // This file has the actions in which a process's controller uses its replica. steps.go offers them to the checker.
 
-// replay gives the state machine the records below the replica's high watermark.
+// replay applies the committed records, which are those below the replica's high watermark, to a standby's state machine. An
+// active controller has already replayed its records when it wrote them.
 func (s *System) replay(p *Process) bool {
 	c := p.controller()
 	if !s.boot.Replay(&c, p.known()) {
@@ -32,8 +33,9 @@ func (s *System) claim(p *Process) bool {
 	return true
 }
 
-// activate makes a state machine that has claimed decide which records to write (KIP-1170). If the bootstrap's
-// metadata.version supports cluster ids but the bootstrap has none, no node could ever learn the id. The process then
+// activate makes a state machine that has claimed decide what to write: an abort if an earlier leader's transaction is open, and a
+// bootstrap if none has taken effect. It runs first in the event queue, so nothing is written before it. See ActivationRecordsGenerator.
+// If the bootstrap's metadata.version supports cluster ids but the bootstrap has none, no node could ever learn the id. The process then
 // exits, unless it may draw an id (revision 2 of KIP-1262).
 func (s *System) activate(p *Process) bool {
 	c := p.controller()
@@ -58,9 +60,10 @@ func (s *System) bootstrapID(p *Process, source bootstrap.Content) clusterid.ID 
 	return idIn(source)
 }
 
-// appendChunk makes an activating state machine submit its next batch. This is how the cluster id gets into the log: it
-// is in the batch after the metadata.version, or in the only one. The replica accepts a batch only while it leads the
-// claimed epoch, since another leader may have written a bootstrap after that. See RaftClient.prepareAppend.
+// appendChunk makes an activating state machine submit its next batch, which it replays at once. It may fail between any two batches, so
+// a bootstrap of several is a transaction (KIP-868). After the last batch it is active. The cluster id is in the batch after the
+// metadata.version, or in the only one. The replica accepts a batch only while it leads the claimed epoch, since another leader may have
+// written a bootstrap after that. See RaftClient.prepareAppend.
 func (s *System) appendChunk(p *Process) bool {
 	c := p.controller()
 	if !s.require(AppendChunk, inClaimedEpoch, s.rules.MayAppend(p)) || !s.boot.AppendChunk(&c) {

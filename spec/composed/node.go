@@ -16,8 +16,8 @@ func (s *System) ready(p *Process) bool {
 // scans reports whether a process looks for its id, and has no replica.
 func (s *System) scans(p *Process) bool { return p.Earlier == NotEarlier && s.ids.Scans(&p.Node) }
 
-// adopt makes a replica without an id take the one below its high watermark, which no later leader can replace. Only a
-// static voter of revision 2 has a replica before it has an id.
+// adopt makes a replica without an id take the one in its log, once that is committed and its transaction has ended. No later leader
+// can then replace it. Only a static voter of revision 2 has a replica before it has an id.
 func (s *System) adopt(p *Process) bool {
 	n := p.node()
 	if !s.ids.Adopt(&n, &n.Log, n.HighWatermark, clusterid.NoID) {
@@ -27,7 +27,7 @@ func (s *System) adopt(p *Process) bool {
 	return true
 }
 
-// restartNode makes a starting node read its directories, and then use its id, look for one, or exit. docs/kip-1262.md
+// restartNode makes a starting node read its directories, and then use its id, look for one, or exit. docs/protocol/cluster-id.md
 // has the table of these cases.
 func (s *System) restartNode(p *Process) {
 	p.Scan, p.Peer = Scan{}, 0

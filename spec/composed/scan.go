@@ -100,7 +100,8 @@ func (s *System) readSnapshot(at *Scan, m *Msg) {
 	}
 }
 
-// adoptScanned ends a scan that has found a cluster id. The node then stores the id, and starts its replica with an empty log.
+// adoptScanned ends a scan that has found a cluster id, once its transaction has ended: the next leader may abort an open one. It ignores
+// the id that the leader gives as its own. The node then stores the id, and starts its replica with an empty log.
 func (s *System) adoptScanned(p *Process) bool {
 	mayJoin := s.ids.MayJoinQuorum(int32(s.model.nodeID(p.ID)), s.staticVoters(p))
 	if !s.require(Adopt, notStaticVoter, mayJoin) || !s.ids.AdoptScanned(&p.Node, &p.Scan.Scan, s.claimedID(p)) {
@@ -110,7 +111,8 @@ func (s *System) adoptScanned(p *Process) bool {
 	return true
 }
 
-// disconnect makes a scanning node lose its connection, for example because its peer has crashed.
+// disconnect makes a scanning node lose its connection, for example because its peer has crashed. That ends the scan, since the next
+// connection may lead to another cluster, even at the same address.
 func (s *System) disconnect(p *Process) bool {
 	if !s.require(Disconnect, isConnected, p.Peer != 0) {
 		return false

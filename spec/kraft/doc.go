@@ -1,7 +1,7 @@
 // Package kraft is the specification of KRaft that Quorate checks. It describes the elections, fetches and commits
 // of Kafka's Raft as a set of actions.
 //
-// docs/protocol.md has the whole protocol on one page, which is generated from this source.
+// docs/protocol.md is the index of the protocol's pages, which are generated from this source.
 //
 // Here, read [Replica] and [Msg] first, then election.go: an action is a method of [Ctx] that reads
 // one replica and at most one message, with its guards before its changes.

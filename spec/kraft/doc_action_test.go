@@ -1,6 +1,7 @@
 package kraft
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"go/ast"
@@ -15,7 +16,7 @@ import (
 	"github.com/quorate/quorate/spec/internal/guards"
 )
 
-// This file prints the section of an action in docs/protocol.md: its code, the reasons for its guards, Kafka's differences
+// This file prints the section of an action: whose rule it is, its code, the reasons for its guards, Kafka's differences
 // and the known bugs.
 
 // notes holds what the page says about actions besides their code.
@@ -23,6 +24,18 @@ type notes struct {
 	// core is the implementation of the replica. implementations has the files that cannot be found by an action's name.
 	core            *source
 	implementations map[*ast.FuncDecl]string
+	// origins says whose rule each action is. departures has the other rules that it replaces, with the runs that they break.
+	origins    map[*ast.FuncDecl]string
+	departures map[*ast.FuncDecl][]string
+	// headings has the heading of each action that is not called by its own name, and taken holds those that the pages have.
+	headings map[*ast.FuncDecl]string
+	taken    map[string]bool
+	// parts has the actions of other packages that are shown within an action.
+	parts map[*ast.FuncDecl][]*ast.FuncDecl
+	// standIns lists the omitted actions of an abstract log that a process takes from its replica.
+	standIns []*ast.FuncDecl
+	// spareTables has the guards that no outcome needs, in a table for each page.
+	spareTables []string
 	// differences has the sentences on Kafka that are not printed yet. placed holds the switches that have an action.
 	differences map[*ast.FuncDecl][]string
 	placed      map[string]bool
@@ -53,6 +66,11 @@ func (p *page) readNotes(t *testing.T) {
 	p.notes = notes{
 		core:            readSource(t, "../../impl/core"),
 		implementations: map[*ast.FuncDecl]string{},
+		origins:         map[*ast.FuncDecl]string{},
+		departures:      map[*ast.FuncDecl][]string{},
+		headings:        map[*ast.FuncDecl]string{},
+		taken:           map[string]bool{},
+		parts:           map[*ast.FuncDecl][]*ast.FuncDecl{},
 		differences:     map[*ast.FuncDecl][]string{},
 		placed:          map[string]bool{},
 		bugs:            map[*subject][]knownBug{},
@@ -124,6 +142,50 @@ func (p *page) Implements(file, names string) string {
 	return ""
 }
 
+// Rule says whose rule some actions are: a KIP's, Kafka's or ours.
+func (p *page) Rule(names, text string) string {
+	for _, fn := range p.current.matching(names) {
+		p.origins[fn] = text
+	}
+	return ""
+}
+
+// Departs places another rule under an action, with the run that it breaks. Package audit finds that run for the mutation, and
+// stores it in docs/without.md, since this package cannot import the models.
+func (p *page) Departs(action, rule, mutation string) string {
+	section := regexp.MustCompile("(?s)\n#### " + mutation + "\n.*?(```text\n.*?\n`quorate [^`]*`)").FindStringSubmatch(readText(p.t, docs+"without.md"))
+	if section == nil {
+		panic(fmt.Errorf("docs/without.md has no run of %s: add it to spec/audit/testdata/without.md.tmpl", mutation))
+	}
+	fn := p.current.lookUp(action)
+	p.departures[fn] = append(p.departures[fn], rule+"\n\n"+section[1])
+	return ""
+}
+
+// Heading gives an action a heading, if another has its name.
+func (p *page) Heading(action, heading string) string {
+	p.headings[p.current.lookUp(action)] = heading
+	return ""
+}
+
+// Includes shows actions of another package as parts of the action that calls them.
+func (p *page) Includes(action, subject, names string) string {
+	p.parts[p.current.lookUp(action)] = p.subjects[subject].matching(names)
+	return ""
+}
+
+// StandsIn is like Omit, for the actions of an abstract log that stand for those of a replica. Their bugs go to the process's action.
+func (p *page) StandsIn(names string) string {
+	p.standIns = append(p.standIns, p.current.matching(names)...)
+	return p.Omit(names)
+}
+
+// Allows marks a switch as placed, if the specification allows Kafka's step too.
+func (p *page) Allows(id string) string {
+	p.placed[id] = true
+	return ""
+}
+
 // Switches places some of Kafka's differences, given by their ids, under an action.
 func (p *page) Switches(action, ids string) string {
 	all := slices.Concat(Switches, ControllerSwitches)
@@ -181,10 +243,10 @@ func (p *page) PostponeBugs(models string) string {
 
 // Postponed prints the postponed rows and bugs.
 func (p *page) Postponed() string {
-	rows := slices.DeleteFunc(slices.Clone(guards.Table[p.module()]), func(r guards.Row) bool {
+	rows := slices.DeleteFunc(slices.Clone(guards.Table[p.current.module()]), func(r guards.Row) bool {
 		return !slices.Contains(p.postponed, r.Guard)
 	})
-	return p.guardTable("", rows) + "\n\n" + bulleted("Known bugs in these changes:", p.postponedBugs)
+	return p.guardTable("", p.current.explain(rows)) + "\n\n" + bulleted("Known bugs in these changes:", p.postponedBugs)
 }
 
 // GuardsOf prints the rows of the guards of a function that is no action.
@@ -196,11 +258,14 @@ func (p *page) GuardsOf(name string) string {
 func (p *page) unplaced() (err error) {
 	for _, s := range slices.Concat(Switches, ControllerSwitches) {
 		if !p.placed[s.ID] {
-			err = errors.Join(err, fmt.Errorf("the switch %s is under no action: add it to %s", s.ID, pageTemplate))
+			err = errors.Join(err, fmt.Errorf("the switch %s is under no action: add it to %s", s.ID, pageTemplates))
 		}
 	}
 	for fn := range p.differences {
-		err = errors.Join(err, fmt.Errorf("%s has a difference from Kafka for %s, but does not show that action", pageTemplate, fn.Name))
+		err = errors.Join(err, fmt.Errorf("%s have a difference from Kafka for %s, but no page shows that action", pageTemplates, fn.Name))
+	}
+	for fn := range p.departures {
+		err = errors.Join(err, fmt.Errorf("%s have another rule for %s, but no page shows that action", pageTemplates, fn.Name))
 	}
 	for _, g := range p.guarantees {
 		formula := regexp.MustCompile(`never\b.*` + remarkMark + g.name + `\b`)
@@ -208,13 +273,13 @@ func (p *page) unplaced() (err error) {
 			return p.subjectOf(d.node) == g.of && slices.ContainsFunc(d.lines, formula.MatchString)
 		}
 		if !slices.ContainsFunc(p.printed, defines) {
-			err = errors.Join(err, fmt.Errorf("the page has no formula that evaluates %s.%s", g.of.name, g.name))
+			err = errors.Join(err, fmt.Errorf("the pages have no formula that evaluates %s.%s", g.of.name, g.name))
 		}
 	}
 	return err
 }
 
-// Actions prints some actions, which are given as for subject.matching. It skips those that the page has.
+// Actions prints some actions, which are given as for subject.matching. It skips those that some page has.
 func (p *page) Actions(names string) string {
 	var blocks []string
 	for _, fn := range p.current.matching(names) {
@@ -227,25 +292,51 @@ func (p *page) Actions(names string) string {
 }
 
 func (p *page) action(fn *ast.FuncDecl) string {
-	name, part := capitalized(fn.Name.Name), p.parts[len(p.parts)-1]
-	heading := strings.TrimSpace(name + " " + p.label)
-	p.actions[part] = append(p.actions[part], fmt.Sprintf("[%s](#%s)", name, anchor(heading)))
-	links := fmt.Sprintf("Source: [%s](../spec/%s/%[1]s).", p.base(fn), p.current.name)
+	name := capitalized(fn.Name.Name)
+	heading := cmp.Or(p.headings[fn], name)
+	if p.taken[heading] {
+		refuse(fn, "another action is called %s: rename one, or give it a heading in %s", heading, pageTemplates)
+	}
+	p.taken[heading] = true
+	if p.origins[fn] == "" {
+		refuse(fn, "say in %s whose rule %s is, or move it to a file %s", pageTemplates, name, kipFiles)
+	}
+	p.actions = append(p.actions, fmt.Sprintf("[%s](%s%s.md#%s)", heading, pagesDir, p.name, anchor(heading)))
+	code, sources, rows := slices.Clone(p.print(helper{fn.Name.Name, fn})), []string{p.sourceLink(fn)}, p.rowsOf(fn)
+	code[0] = capitalized(code[0])
+	subjects := []*subject{p.current}
+	for _, part := range p.parts[fn] {
+		code = append(code, "")
+		if part.Name.Name != name { // otherwise the action's comment describes both
+			code = append(code, commentLines(comment(part))...)
+		}
+		lines := p.print(helper{part.Name.Name, part})
+		code = append(append(code, p.subjectOf(part).name+"."+lines[0]), lines[1:]...)
+		subjects = append(subjects, p.subjectOf(part))
+		sources, rows = append(sources, p.sourceLink(part)), append(rows, p.rowsOf(part)...)
+	}
+	links := "Source: " + strings.Join(slices.Compact(sources), ", ") + "."
 	if file := p.implementation(fn); file != "" {
-		links += fmt.Sprintf(" Code: [impl/%s](../impl/%[1]s).", file)
+		links += fmt.Sprintf(" Code: [impl/%s](../../impl/%[1]s).", file)
 	} else {
 		links += " It has no code in `impl`."
 	}
-	code := fenced(p.print(helper{fn.Name.Name, fn}))
 	sections := []string{
-		fmt.Sprintf("#### %s\n%s %s\n%s", heading, prose(capitalized(comment(fn))), links, code),
-		fenced(p.helpers()),
-		p.guardTable(name, p.rowsOf(fn)),
+		fmt.Sprintf("#### %s\n%s %s", heading, prose(capitalized(comment(fn))), links),
+		"**Rule:** " + p.origins[fn],
+		fenced(append(code, p.helpers(subjects...)...)),
+		p.guardTable(name, rows),
+		strings.Join(p.departures[fn], "\n\n"),
 		bulleted("In Kafka:", p.differences[fn]),
-		bulleted("Known bugs:", p.bugsOf(fn)),
+		bulleted("Known bugs:", p.bugsOf(append([]*ast.FuncDecl{fn}, p.parts[fn]...))),
 	}
 	delete(p.differences, fn)
-	return strings.Replace(strings.Join(sections, "\n\n"), "\n```\n\n```go\n", "\n\n", 1)
+	delete(p.departures, fn)
+	return strings.Join(sections, "\n\n")
+}
+
+func (p *page) sourceLink(fn *ast.FuncDecl) string {
+	return fmt.Sprintf("[%s/%s](../../spec/%[1]s/%[2]s)", p.subjectOf(fn).name, p.base(fn))
 }
 
 func bulleted(title string, items []string) string {
@@ -269,40 +360,55 @@ func (p *page) implementation(action *ast.FuncDecl) string {
 	return ""
 }
 
-// module returns the name under which the checker knows the current package.
-func (p *page) module() string {
-	if p.current.name == "kraft" {
+// module returns the name under which the checker knows a package.
+func (s *subject) module() string {
+	if s.name == "kraft" {
 		return "election"
 	}
-	return p.current.name
+	return s.name
+}
+
+// explained is the row of a guard, with the module that has it.
+type explained struct {
+	guards.Row
+	module string
+}
+
+func (s *subject) explain(rows []guards.Row) (list []explained) {
+	for _, r := range rows {
+		list = append(list, explained{r, s.module()})
+	}
+	return list
 }
 
 // rowsOf returns the rows of the guards that an action requires, in the order of its code.
-func (p *page) rowsOf(fn *ast.FuncDecl) (rows []guards.Row) {
+func (p *page) rowsOf(fn *ast.FuncDecl) []explained {
+	var rows []guards.Row
+	s := p.subjectOf(fn)
 	p.reach(fn, func(n ast.Node) {
 		if call, ok := n.(*ast.CallExpr); ok && isGuard(call) {
-			for _, r := range p.rowsOfGuard(fn, call) {
+			for _, r := range s.rowsOfGuard(fn, call) {
 				if !slices.Contains(rows, r) && !slices.Contains(p.postponed, r.Guard) {
 					rows = append(rows, r)
 				}
 			}
 		}
 	})
-	return rows
+	return s.explain(rows)
 }
 
 // rowsOfGuard returns the row of one call of Require in an action. If that names its action by a variable, it returns the
 // rows of the guard for all actions that have no function of their own.
-func (p *page) rowsOfGuard(fn *ast.FuncDecl, call *ast.CallExpr) []guards.Row {
-	guard, _ := formula{subject: p.current}.guard(call)
+func (s *subject) rowsOfGuard(fn *ast.FuncDecl, call *ast.CallExpr) []guards.Row {
+	guard, _ := formula{subject: s}.guard(call)
 	action := fn.Name.Name
 	if len(call.Args) == 3 {
-		action = strings.TrimPrefix(p.code(call.Args[0]), "action")
+		action = strings.TrimPrefix(s.code(call.Args[0]), "action")
 	}
-	_, isVariable := p.objectOf(call.Args[0]).(*types.Var)
-	rows := slices.DeleteFunc(slices.Clone(guards.Table[p.module()]), func(r guards.Row) bool {
+	_, isVariable := s.objectOf(call.Args[0]).(*types.Var)
+	rows := slices.DeleteFunc(slices.Clone(guards.Table[s.module()]), func(r guards.Row) bool {
 		other, name, _ := strings.Cut(r.Guard, ".")
-		hasFunction := slices.ContainsFunc(p.current.own.functions, func(fn *ast.FuncDecl) bool { return fn.Name.Name == other })
+		hasFunction := slices.ContainsFunc(s.own.functions, func(fn *ast.FuncDecl) bool { return fn.Name.Name == other })
 		return name != guard || other != action && (!isVariable || hasFunction)
 	})
 	if len(rows) == 0 { // a test of package audit requires the row
@@ -311,33 +417,51 @@ func (p *page) rowsOfGuard(fn *ast.FuncDecl, call *ast.CallExpr) []guards.Row {
 	return rows
 }
 
-// guardTable prints rows under an action.
-func (p *page) guardTable(action string, rows []guards.Row) string {
-	if len(rows) == 0 {
-		return ""
-	}
-	lines := []string{"| without | what happens | breaks |", "|---|---|---|"}
+// guardTable prints rows under an action. It only names the guards that no outcome needs, and keeps their rows for Spare.
+func (p *page) guardTable(action string, rows []explained) string {
+	var lines, spare []string
 	for _, r := range rows {
-		broken := r.VerdictIn(p.module())
+		name, broken := "`"+strings.TrimPrefix(r.Guard, action+".")+"`", r.VerdictIn(r.module)
 		if r.HasStory() {
-			broken = fmt.Sprintf("[%s](without.md#%s)", r.Property, anchor(guards.Heading(p.module(), r.Guard)))
+			broken = fmt.Sprintf("[%s](../without.md#%s)", r.Property, anchor(guards.Heading(r.module, r.Guard)))
+		} else if broken == "no outcome" || r.ChangesNoStep() && r.IsSearched(r.module) {
+			spare = append(spare, name)
+			if row := fmt.Sprintf("| `%s` | %s |", guards.Heading(r.module, r.Guard), cell(r.Text)); !slices.Contains(p.spare, row) {
+				p.spare = append(p.spare, row)
+			}
+			continue
 		}
-		lines = append(lines, fmt.Sprintf("| `%s` | %s | %s |", strings.TrimPrefix(r.Guard, action+"."), cell(r.Text), broken))
+		lines = append(lines, fmt.Sprintf("| %s | %s | %s |", name, cell(r.Text), broken))
 	}
-	return strings.Join(lines, "\n")
+	text := ""
+	if lines != nil {
+		text = "| without | what happens | breaks |\n|---|---|---|\n" + strings.Join(lines, "\n")
+	}
+	if spare != nil {
+		text += fmt.Sprintf("\n\n[No outcome needs](guards.md#%s) %s.", anchor(p.title), strings.Join(spare, ", "))
+	}
+	return text
 }
 
-// bugsOf describes the known bugs of an action, and takes them off the list. Those of an omitted action stay off the page.
-func (p *page) bugsOf(fn *ast.FuncDecl) (lines []string) {
-	own := p.rulesOf(fn)
-	omitted := p.rulesOf(slices.DeleteFunc(slices.Clone(p.omitted), func(fn *ast.FuncDecl) bool { return !p.isAction(fn) })...)
-	p.bugs[p.current] = slices.DeleteFunc(p.bugs[p.current], func(bug knownBug) bool {
-		isOwn := bug.action == fn.Name.Name || own[bug.rule] && !omitted[bug.rule]
-		if isOwn {
-			lines = append(lines, bug.String())
-		}
-		return isOwn
-	})
+// Spare prints the rows of the guards that no outcome needs.
+func (p *page) Spare() string { return strings.Join(p.spareTables, "\n\n") }
+
+// bugsOf describes the known bugs of an action and its parts, and takes them off the list. Those of an omitted action stay off the pages.
+func (p *page) bugsOf(parts []*ast.FuncDecl) (lines []string) {
+	own := p.rulesOf(parts...)
+	omitted := p.rulesOf(slices.DeleteFunc(slices.Clone(p.omitted), func(fn *ast.FuncDecl) bool {
+		return !p.isAction(fn) || slices.Contains(p.standIns, fn)
+	})...)
+	for _, part := range partNames {
+		s := p.subjects[part[0]]
+		p.bugs[s] = slices.DeleteFunc(p.bugs[s], func(bug knownBug) bool {
+			isOwn := s == p.current && bug.action == parts[0].Name.Name || own[bug.rule] && !omitted[bug.rule]
+			if isOwn {
+				lines = append(lines, bug.String())
+			}
+			return isOwn
+		})
+	}
 	return lines
 }
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// This file prints the statements of docs/protocol.md. Guards become lines that begin with "when", violations lines that
+// This file prints the statements of the protocol's pages. Guards become lines that begin with "when", violations lines that
 // begin with "never", and goals are left out.
 
 const (

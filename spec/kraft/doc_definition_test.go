@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// This file prints the definitions of docs/protocol.md: the code of most, and a description and a checksum of the others.
+// This file prints the definitions of the protocol's pages: the code of most, and a description and a checksum of the others.
 
 // head prints the name and the parameters of a function.
 func (p *program) head(fn *ast.FuncDecl) string {
@@ -21,9 +21,14 @@ func (p *program) head(fn *ast.FuncDecl) string {
 	return name + formula{subject: p.subjectOf(fn)}.signature(fn.Type, !p.isAction(fn))
 }
 
-// print returns the lines of a definition, and marks it as shown. A helper's comment comes with it.
+// print returns the lines of a definition, and marks it as shown.
 func (p *program) print(h helper) []string {
 	p.shown[h.node] = true
+	return p.lines(h)
+}
+
+// lines returns the lines of a definition for the current page. A helper's comment comes with it.
+func (p *program) lines(h helper) []string {
 	p.checkContexts(h.node)
 	lines := p.definition(h)
 	for i, line := range lines {
@@ -32,10 +37,16 @@ func (p *program) print(h helper) []string {
 		}
 		lines[i] = strings.ReplaceAll(line, ghostMark, "")
 	}
-	if !p.withExtensions {
+	if !p.withExtensions && !p.isPrinted(h.node) {
 		p.printed = append(p.printed, printed{h, lines})
 	}
+	p.onPage[h.node] = true
 	return lines
+}
+
+// isPrinted reports whether a page before the extensions has a definition, if only in its appendix.
+func (p *program) isPrinted(n ast.Node) bool {
+	return slices.ContainsFunc(p.printed, func(d printed) bool { return d.node == n })
 }
 
 func (p *program) definition(h helper) []string {
@@ -94,12 +105,12 @@ func (p *program) isOperator(n ast.Node) bool {
 	return ok && fn.Doc != nil && (p.isStorage(fn) || p.described[fn])
 }
 
-// helpers returns the definitions that were used and are not shown yet, with those that they use in turn. Operators have
-// their own list.
-func (p *program) helpers() (lines []string) {
-	for i := 0; i < len(p.pending); i++ {
+// helpers returns the definitions of some packages that the page has used and no page has shown, with those that they use in turn.
+// The others are left to the appendix.
+func (p *program) helpers(of ...*subject) (lines []string) {
+	for i := p.firstUse; i < len(p.pending); i++ {
 		h := p.pending[i]
-		if h.node == nil || p.shown[h.node] || p.deferred[h.node] || p.isOperator(h.node) {
+		if h.node == nil || p.shown[h.node] || p.deferred[h.node] || p.isOperator(h.node) || !slices.Contains(of, p.subjectOf(h.node)) {
 			continue
 		}
 		if fn, ok := h.node.(*ast.FuncDecl); !ok || !p.isAction(fn) {
@@ -109,17 +120,9 @@ func (p *program) helpers() (lines []string) {
 	return lines
 }
 
-// operators lists the used functions of a package whose code the page does not show.
-func (s *subject) operators() string {
-	var lines []string
-	for _, fn := range s.own.functions {
-		isUsed := slices.ContainsFunc(s.pending, func(h helper) bool { return h.node == fn })
-		if (isUsed || s.described[fn]) && s.isOperator(fn) && !s.shown[fn] {
-			meaning := cell(strings.TrimPrefix(comment(fn), fn.Name.Name))
-			lines = append(lines, fmt.Sprintf("- `%s` %s <!-- %s -->", s.head(fn), meaning, s.checksum(fn)))
-		}
-	}
-	return strings.Join(lines, "\n")
+// operator describes a function whose code the pages do not show.
+func (p *program) operator(fn *ast.FuncDecl) string {
+	return fmt.Sprintf("- `%s` %s <!-- %s -->", p.head(fn), cell(strings.TrimPrefix(comment(fn), fn.Name.Name)), p.checksum(fn))
 }
 
 // checksum identifies the code of some functions, and of the storage functions that they use. With it, the page changes

@@ -1,6 +1,9 @@
 package kraft
 
 import (
+	"maps"
+	"path"
+	"slices"
 	"strings"
 	"testing"
 
@@ -10,8 +13,8 @@ import (
 	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
-// pageEdit is an edit of the specification. The page must then have the text shows, or the generator must refuse with
-// the text refusal. If neither is set, the page must only change.
+// pageEdit is an edit of the specification. Some page must then have the text shows, or the generator must refuse with
+// the text refusal. If neither is set, a page must only change.
 type pageEdit struct{ name, file, old, now, shows, refusal string }
 
 const (
@@ -64,8 +67,20 @@ var pageEdits = []pageEdit{
 		now: "f := c.learn\nc.sometimes(DivergenceFound.If(f(r, m)))\n", refusal: "has an effect",
 	},
 	{
-		name: "a difference from Kafka is under no action", file: "kraft/testdata/protocol.md.tmpl", old: `.Switches "UpdateVoter"`,
-		now: `.Switches "mayChange"`, refusal: "does not show that action",
+		name: "a difference from Kafka is under no action", file: "kraft/testdata/protocol/voter-changes.md.tmpl", old: `.Switches "UpdateVoter"`,
+		now: `.Switches "mayChange"`, refusal: "no page shows that action",
+	},
+	{
+		name: "an action does not say whose rule it is", file: "kraft/testdata/protocol/commit.md.tmpl", old: `.Rule "Flush"`,
+		now: `.Rule "Append"`, refusal: "whose rule Flush is",
+	},
+	{
+		name: "two actions have one name", file: "kraft/testdata/protocol/bootstrap.md.tmpl", old: `"bootstrap.Crash"`,
+		now: `"Crash"`, refusal: "another action is called Crash",
+	},
+	{
+		name: "a KIP's rule has no run", file: "../docs/without.md", old: "#### replica-keeps-log",
+		now: "#### other", refusal: "no run of replica-keeps-log",
 	},
 	{name: "a constant changes", file: "kraft/data_log.go", old: "Offset = -1", now: "Offset = 0", shows: "`Unknown = 0`"},
 	{name: "a replica's step is no longer offered", file: "kraft/model_system.go", old: "s.Try(r, nil, ActionAbandonPreVote, Args{}, out)"},
@@ -114,27 +129,39 @@ var pageEdits = []pageEdit{
 	{name: "a step is no longer offered", file: "composed/steps.go", old: "s.try(p, StepDown, 0, s.stepDown, out)"},
 }
 
-// After an edit, the page still shows what the checker runs, or the generator refuses.
+// After an edit, the pages still show what the checker runs, or the generator refuses.
 func TestPageFollowsEdits(t *testing.T) {
 	testlevel.Require(t, testlevel.Merge) // it quotes the source
-	before, err := generatePage(t)
+	before, err := generatePages(t)
 	require.NoError(t, err)
 	for _, edit := range pageEdits {
 		t.Run(edit.name, func(t *testing.T) {
-			file := "../" + edit.file
+			file := path.Join("..", edit.file)
 			text := readText(t, file)
 			require.Contains(t, text, edit.old)
 			editedFiles = map[string]string{file: strings.Replace(text, edit.old, edit.now, 1)}
 			defer clear(editedFiles)
 
-			after, err := generatePage(t)
+			after, err := generatePages(t)
 			if edit.refusal != "" {
 				assert.ErrorContains(t, err, edit.refusal)
 				return
 			}
 			require.NoError(t, err)
-			assert.True(t, after != before, "the page has not changed")
-			assert.True(t, strings.Contains(after, edit.shows), "the page lacks: %s", edit.shows)
+			assert.False(t, maps.Equal(after, before), "no page has changed")
+			shows := func(text string) bool { return strings.Contains(text, edit.shows) }
+			assert.True(t, slices.ContainsFunc(slices.Collect(maps.Values(after)), shows), "the pages lack: %s", edit.shows)
 		})
 	}
+}
+
+// A subject's page defines the helpers that another page has introduced, and names a guard that no outcome needs without its row.
+func TestPagesStandAlone(t *testing.T) {
+	pages, err := generatePages(t)
+	require.NoError(t, err)
+	for _, want := range []string{"func learn(", "func becomeFollower(", "| `Replica` | `HighWatermark` |", "- `(l *Log) End() Offset`"} {
+		assert.True(t, strings.Contains(pages["protocol/snapshots.md"], want), "the page lacks: %s", want)
+	}
+	assert.False(t, strings.Contains(pages["protocol/commit.md"], "no step changes"))
+	assert.Contains(t, pages["protocol/guards.md"], "| `Flush.IsUp` | no step changes")
 }

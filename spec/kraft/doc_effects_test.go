@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// This file finds out what code changes. docs/protocol.md leaves out only code that changes nothing.
+// This file finds out what code changes. The pages leave out only code that changes nothing.
 
 // leaveOut refuses to leave out code that has an effect.
 func (p *program) leaveOut(list ...ast.Expr) {

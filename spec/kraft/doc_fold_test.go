@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// This file reduces the code of docs/protocol.md to the protocol without extensions and mutations. The template names the
+// This file reduces the code of the protocol's pages to the protocol without extensions and mutations. The template names the
 // fields that only those use. Such a field reads as zero, so conditions become constant, and branches and calls vanish.
 // Code that would give it another value is refused.
 
@@ -104,7 +104,7 @@ func (f formula) skipsWrite(field ast.Expr, operator token.Token, value ast.Expr
 		return true
 	}
 	if why == staysTrue || value == nil || !f.isZero(value) && !zeroValue.MatchString(f.peek(value)) {
-		refuse(field, "the page says that %s never changes: move this to an extension, or change %s", f.code(field), pageTemplate)
+		refuse(field, "the page says that %s never changes: move this to an extension, or change %s", f.code(field), pageTemplates)
 	}
 	return true
 }
@@ -141,7 +141,7 @@ func (f formula) withoutExtension(call *ast.CallExpr) (result string, ok bool) {
 	}
 	result, returns := strings.CutPrefix(lines[0], "return ")
 	if !returns {
-		refuse(call, "%s belongs to an extension, but acts without it: hide its fields in %s", f.code(call.Fun), pageTemplate)
+		refuse(call, "%s belongs to an extension, but acts without it: hide its fields in %s", f.code(call.Fun), pageTemplates)
 	}
 	return result, true
 }

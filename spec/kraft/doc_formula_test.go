@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// This file prints the expressions of docs/protocol.md. It writes rules in place, folds the constants that result, moves
+// This file prints the expressions of the protocol's pages. It writes rules in place, folds the constants that result, moves
 // negations inwards, and leaves out the context.
 
 // term is a printed expression, with the precedence of its outermost operator and the guards that it evaluates.

@@ -4,9 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"go/ast"
+	"go/types"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"text/template"
@@ -15,24 +17,39 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// This file generates docs/protocol.md from the source of the five subjects and a template, which has the order and the prose.
+// This file generates docs/protocol.md and docs/protocol/*.md from the source of the five subjects, and from templates that have
+// the order and the prose. The template of the index names those of the other pages.
 
 const (
-	pageFile     = "../../docs/protocol.md"
-	pageTemplate = "../kraft/testdata/protocol.md.tmpl"
-	kipFiles     = "kip*.go"
+	docs          = "../../docs/"
+	indexFile     = "protocol.md"
+	pagesDir      = "protocol/"
+	templates     = "../kraft/testdata/"
+	pageTemplates = "the templates in spec/kraft/testdata"
+	kipFiles      = "kip*.go"
 )
 
-// checkPage compares the page with the source, or rewrites it.
-func checkPage(t *testing.T) {
-	want, err := generatePage(t)
+// checkPages compares the pages with the source, or rewrites them.
+func checkPages(t *testing.T) {
+	pages, err := generatePages(t)
 	require.NoError(t, err)
-	require.NotRegexp(t, `Rules\.\w+\(|[rR]equire\(`, want, "a rule or a guard is not written in place")
-	require.NotRegexp(t, `NewLarge|meta != n\.Meta`, want, "the page has code that the protocol never runs")
-	if *updateQuotes {
-		require.NoError(t, os.WriteFile(pageFile, []byte(want), 0o644))
+	for name, want := range pages {
+		require.NotRegexp(t, `Rules\.\w+\(|[rR]equire\(`, want, "a rule or a guard is not written in place")
+		require.NotRegexp(t, `NewLarge|meta != n\.Meta`, want, "%s has code that the protocol never runs", name)
+		if *updateQuotes {
+			require.NoError(t, os.WriteFile(docs+name, []byte(want), 0o644))
+		}
+		assert.Equal(t, want, readText(t, docs+name), updateAdvice)
 	}
-	assert.Equal(t, want, readText(t, pageFile), updateAdvice)
+	stored, err := filepath.Glob(docs + pagesDir + "*.md")
+	require.NoError(t, err)
+	for _, file := range stored {
+		if _, isGenerated := pages[pagesDir+filepath.Base(file)]; !isGenerated && *updateQuotes {
+			require.NoError(t, os.Remove(file))
+		} else {
+			assert.True(t, isGenerated, "%s has no source: %s", file, updateAdvice)
+		}
+	}
 }
 
 // editedFiles replaces the text of some files, by their paths.
@@ -47,80 +64,124 @@ func readText(t *testing.T, name string) string {
 	return strings.ReplaceAll(string(text), "\r\n", "\n")
 }
 
-// page has the methods that the template calls.
+// page has the methods that the templates call. It writes one page after the other.
 type page struct {
 	*program
-	// current is the package of the part that is being written. label distinguishes its actions from those of other packages.
+	t         *testing.T
+	templates *template.Template
+	// current is the package whose names the template uses.
 	current *subject
-	label   string
-	// actions has a link to each action, by the title of its part.
-	actions map[string][]string
-	parts   []string
-	// omitted lists the functions that the page neither shows nor describes.
+	// texts has the finished pages, by their paths below docs, and entries has their lines of the index.
+	texts   map[string]string
+	entries []string
+	// omitted lists the functions that the pages neither show nor describe.
 	omitted []*ast.FuncDecl
+	draft
 	notes
 }
 
-// generatePage returns the page, or an error if it would be incomplete or would misstate some code.
-func generatePage(t *testing.T) (_ string, err error) {
+// draft is the state of the page that is being written.
+type draft struct {
+	name, title string
+	// actions has a link to each of its actions.
+	actions []string
+	// tabled holds the structs whose variables it lists.
+	tabled map[*ast.StructType]bool
+	// spare has the rows of its guards that no outcome needs.
+	spare []string
+	// refers is set if it repeats no definition of another page.
+	refers bool
+}
+
+// generatePages returns the pages by their paths below docs, or an error if they would be incomplete or would misstate some code.
+func generatePages(t *testing.T) (_ map[string]string, err error) {
 	defer func() {
 		if refusal := recover(); refusal != nil {
 			err = fmt.Errorf("%v", refusal)
 		}
 	}()
-	p := &page{program: readProgram(t, "kraft", "bootstrap", "clusterid", "composed"), actions: map[string][]string{}}
+	p := &page{
+		program: readProgram(t, "kraft", "bootstrap", "clusterid", "composed"),
+		t:       t, templates: template.New(""), texts: map[string]string{},
+	}
 	p.readNotes(t)
+	index := p.execute(indexFile)
+	p.store(indexFile, indexFile, fmt.Sprintf("%s\n<!-- The functions that these pages leave out: %s -->", index, p.checksum(p.omitted...)))
+	return p.texts, errors.Join(p.unshown(), p.unplaced())
+}
+
+// execute returns the output of a page's template. Later templates may use its definitions.
+func (p *page) execute(file string) string {
 	var b strings.Builder
-	if err := template.Must(template.New(pageTemplate).Parse(readText(t, pageTemplate))).Execute(&b, p); err != nil {
-		return "", err
+	if err := template.Must(p.templates.New(file).Parse(readText(p.t, templates+file+".tmpl"))).Execute(&b, p); err != nil {
+		panic(err)
 	}
-	text := strings.Replace(b.String(), "<next>", p.next(), 1)
-	for name, s := range p.subjects {
-		text = strings.Replace(text, "<operators of "+name+">", s.operators(), 1)
-	}
-	text += fmt.Sprintf("\n<!-- The functions that this page leaves out: %s -->", p.checksum(p.omitted...))
-	text = strings.TrimSpace(regexp.MustCompile(`\n{3,}`).ReplaceAllString(text, "\n\n")) + "\n"
-	return text, errors.Join(p.unshown(), p.unplaced())
+	return b.String()
 }
 
-// unshown returns an error for each action, and each used definition, that the page lacks.
-func (p *page) unshown() (err error) {
-	clear(p.deferred)
-	if lines := p.helpers(); len(lines) > 0 {
-		err = fmt.Errorf("%s lacks these definitions:%s", pageTemplate, strings.Join(lines, "\n"))
-	}
-	for name, s := range p.subjects {
-		for _, fn := range s.own.functions {
-			if s.isAction(fn) && !s.shown[fn] {
-				err = errors.Join(err, fmt.Errorf("%s.%s is not on the page: move it to a file "+kipFiles+", or add it to %s", name, fn.Name, pageTemplate))
-			}
-		}
-	}
-	return err
+func (p *page) store(file, template, text string) {
+	text = strings.TrimSpace(regexp.MustCompile(`\n{3,}`).ReplaceAllString(text, "\n\n"))
+	p.texts[file] = fmt.Sprintf("<!-- Generated from spec/ and spec/kraft/testdata/%s.tmpl: make protocol -->\n%s\n", template, text)
 }
 
-// Part begins a part of the page, which shows one package.
-func (p *page) Part(title, name, label string) string {
-	p.parts = append(p.parts, title)
-	p.label = label
-	return p.In(name) + "## " + title
+// Page writes the page of a name from the template of that name.
+func (p *page) Page(name, title string) string {
+	p.write(name, title, name)
+	return ""
 }
 
-// KIPs prints a part for each file of a KIP. A comment below the file's package clause gives its title and introduction.
+func (p *page) write(name, title, template string) {
+	p.draft = draft{name: name, title: title, tabled: map[*ast.StructType]bool{}}
+	p.onPage, p.usedFields = map[ast.Node]bool{}, map[types.Object]bool{}
+	p.firstUse = len(p.pending)
+	text := "# " + title + "\n\n" + p.execute(pagesDir+template+".md")
+	p.store(pagesDir+name+".md", pagesDir+template+".md", text+"\n\n"+p.appendix())
+	if p.actions != nil {
+		p.entries = append(p.entries, fmt.Sprintf("- **[%s](%s%s.md):** %s", title, pagesDir, name, strings.Join(p.actions, ", ")))
+	}
+	if p.spare != nil {
+		p.spareTables = append(p.spareTables, fmt.Sprintf("## %s\n\n| without | what happens |\n|---|---|\n%s", title, strings.Join(p.spare, "\n")))
+	}
+}
+
+// Index lists the actions of each page.
+func (p *page) Index() string { return strings.Join(p.entries, "\n") }
+
+// KIPs writes a page for each file of a KIP. A comment below the file's package clause gives its title and introduction.
 func (p *page) KIPs() string {
-	var parts []string
 	for _, path := range p.current.own.fileNames() {
 		name, file := filepath.Base(path), p.files[path]
 		if isKIP, _ := filepath.Match(kipFiles, name); !isKIP {
 			continue
 		}
 		if len(file.Comments) == 0 || len(file.Decls) > 0 && positions.Position(file.Comments[0].End()).Line+1 >= positions.Position(file.Decls[0].Pos()).Line {
-			refuse(file.Name, "add a comment below this line, and a blank line after it. Its first line is the title of the KIP's chapter")
+			refuse(file.Name, "add a comment below this line, and a blank line after it. Its first line is the title of the KIP's page")
 		}
-		title, introduction, _ := strings.Cut(file.Comments[0].Text(), "\n")
-		parts = append(parts, p.Part(strings.TrimSuffix(title, "."), p.current.name, ""), prose(introduction), p.Actions(name))
+		title, _, _ := strings.Cut(file.Comments[0].Text(), "\n")
+		p.write(strings.TrimSuffix(name, ".go"), strings.TrimSuffix(title, "."), "kip")
 	}
-	return strings.Join(parts, "\n\n")
+	return ""
+}
+
+// File returns the source file of the KIP whose page is being written.
+func (p *page) File() string { return p.name + ".go" }
+
+// Introduction returns the first comment of that file, without the title.
+func (p *page) Introduction() string {
+	_, text, _ := strings.Cut(p.files[filepath.Join("..", p.current.name, p.File())].Comments[0].Text(), "\n")
+	return prose(text)
+}
+
+// unshown returns an error for each action that the pages lack.
+func (p *page) unshown() (err error) {
+	for name, s := range p.subjects {
+		for _, fn := range s.own.functions {
+			if s.isAction(fn) && !s.shown[fn] {
+				err = errors.Join(err, fmt.Errorf("%s.%s is on no page: move it to a file "+kipFiles+", or add it to %s", name, fn.Name, pageTemplates))
+			}
+		}
+	}
+	return err
 }
 
 // In selects the package whose names the template uses.
@@ -129,22 +190,11 @@ func (p *page) In(name string) string {
 	return ""
 }
 
-// next lists the actions of each part.
-func (p *page) next() string {
-	var lines []string
-	for _, title := range p.parts {
-		if links := p.actions[title]; links != nil {
-			lines = append(lines, fmt.Sprintf("- **[%s](#%s):** %s", title, anchor(title), strings.Join(links, ", ")))
-		}
-	}
-	return strings.Join(lines, "\n")
-}
-
 func anchor(heading string) string {
 	return strings.ReplaceAll(regexp.MustCompile(`[^\w -]`).ReplaceAllString(strings.ToLower(heading), ""), " ", "-")
 }
 
-// Omit leaves out functions, which are given as for subject.matching. Only their checksum is on the page.
+// Omit leaves out functions, which are given as for subject.matching. Only their checksum is in the index.
 func (p *page) Omit(names string) string {
 	for _, fn := range p.current.matching(names) {
 		if !p.described[fn] {
@@ -163,7 +213,7 @@ func (p *page) Describe(names string) string {
 	return ""
 }
 
-// Defer keeps helpers from following their first use. The template must show them later.
+// Defer keeps helpers from following their first use. A template shows them later, or an appendix does.
 func (p *page) Defer(names string) string {
 	for _, fn := range p.current.matching(names) {
 		p.deferred[fn] = true
@@ -171,15 +221,15 @@ func (p *page) Defer(names string) string {
 	return ""
 }
 
-// Show prints the functions that are no actions and are not on the page yet, and the helpers that they are the first to use.
+// Show prints the functions that are no actions and are not on this page yet, and the helpers that they are the first to use.
 func (p *page) Show(names string) string {
 	var lines []string
 	for _, fn := range p.current.matching(names) {
-		if !p.shown[fn] && !p.isAction(fn) {
+		if !p.onPage[fn] && !p.isAction(fn) && !slices.Contains(p.omitted, fn) {
 			lines = append(append(lines, ""), p.print(helper{p.qualified(fn), fn})...)
 		}
 	}
-	return fenced(append(lines, p.helpers()...))
+	return fenced(append(lines, p.helpers(p.current)...))
 }
 
 func foldedLines(lines []string) (code []string) {

@@ -14,9 +14,9 @@ import (
 	"testing"
 )
 
-// This file reads the packages that docs/protocol.md shows, and resolves their names.
+// This file reads the packages that the pages of the protocol show, and resolves their names.
 
-// program holds those packages. It tracks the definitions that the printed code uses, so that the page has each of them once.
+// program holds those packages. It tracks the definitions that the printed code uses, so that the pages have each of them.
 type program struct {
 	*source
 	subjects map[string]*subject
@@ -24,9 +24,14 @@ type program struct {
 	declared map[types.Object]*ast.FuncDecl
 	// rules has the value that CleanRules gives to each field of a Rules.
 	rules map[types.Object]ast.Expr
-	// pending lists the definitions that were used. shown holds those that the page has, or leaves out on purpose.
+	// pending lists the definitions that were used. shown holds those that some page has, or that all leave out on purpose.
 	pending []helper
 	shown   map[ast.Node]bool
+	// onPage holds the definitions of the page that is being written, and usedFields the fields that its code uses.
+	onPage     map[ast.Node]bool
+	usedFields map[types.Object]bool
+	// firstUse is the index in pending of that page's first use.
+	firstUse int
 	// deferred holds the definitions that wait until the template shows them, and described those that it only describes.
 	deferred, described map[ast.Node]bool
 	// changes caches the results of changesArguments.
@@ -90,7 +95,7 @@ func (p *program) Import(importPath string) (*types.Package, error) {
 
 // refuse ends the generation, because the page would misstate some code.
 func refuse(n ast.Node, format string, args ...any) {
-	panic(fmt.Errorf("%s: docs/protocol.md cannot show this: %s", positions.Position(n.Pos()), fmt.Sprintf(format, args...)))
+	panic(fmt.Errorf("%s: the pages of the protocol cannot show this: %s", positions.Position(n.Pos()), fmt.Sprintf(format, args...)))
 }
 
 // readRules reads CleanRules, which must consist of definitions and one literal.
@@ -231,7 +236,9 @@ func (p *program) use(name *ast.Ident) {
 	object := p.info.Uses[name]
 	if fn := p.declared[object]; fn != nil {
 		p.pending = append(p.pending, helper{name.Name, fn})
-	} else if v, ok := object.(*types.Var); ok && v.Parent() == v.Pkg().Scope() {
+	} else if v, ok := object.(*types.Var); ok && v.IsField() {
+		p.usedFields[v] = true
+	} else if ok && v.Parent() == v.Pkg().Scope() {
 		p.pending = append(p.pending, helper{name.Name, p.initialValue(v.Pos())})
 	} else if c, ok := object.(*types.Const); ok && c.Pkg() != nil && c.Type() == types.Typ[types.UntypedInt] {
 		p.pending = append(p.pending, helper{name.Name, p.initialValue(c.Pos())})
@@ -265,7 +272,7 @@ func (s *subject) functionsNamed(name string) []*ast.FuncDecl {
 func (s *subject) lookUp(name string) *ast.FuncDecl {
 	list := s.functionsNamed(name)
 	if len(list) > 1 {
-		panic(fmt.Errorf("%s names %s, of which package %s has several", pageTemplate, name, s.name))
+		panic(fmt.Errorf("%s name %s, of which package %s has several", pageTemplates, name, s.name))
 	}
 	return list[0]
 }
@@ -284,7 +291,7 @@ func (s *subject) field(name string) types.Object {
 }
 
 func (s *subject) lacks(name string) {
-	panic(fmt.Errorf("%s names %s, which package %s lacks", pageTemplate, name, s.name))
+	panic(fmt.Errorf("%s name %s, which package %s lacks", pageTemplates, name, s.name))
 }
 
 // matching returns the functions with the given names, and those in the files that match a pattern among the names.

@@ -12,12 +12,12 @@ import (
 	"strings"
 )
 
-// This file prints the tables of docs/protocol.md: variables, constants and guarantees.
+// This file prints the tables of the protocol's pages: variables, constants and guarantees.
 
-// declarations calls visit for each type, constant and variable of the current package, with its comment.
-func (p *page) declarations(visit func(spec ast.Spec, doc string)) {
-	for _, file := range p.current.own.fileNames() {
-		for _, d := range p.current.files[file].Decls {
+// declarations calls visit for each type, constant and variable of a package, with its comment.
+func (s *subject) declarations(visit func(spec ast.Spec, doc string)) {
+	for _, file := range s.own.fileNames() {
+		for _, d := range s.files[file].Decls {
 			group, ok := d.(*ast.GenDecl)
 			if !ok {
 				continue
@@ -39,9 +39,9 @@ func (p *page) declarations(visit func(spec ast.Spec, doc string)) {
 	}
 }
 
-// declaredStruct returns a struct of the current package, and its comment.
+// declaredStruct returns a struct of the current package for a table, and its comment.
 func (p *page) declaredStruct(name string) (t *ast.StructType, comment string) {
-	p.declarations(func(spec ast.Spec, doc string) {
+	p.current.declarations(func(spec ast.Spec, doc string) {
 		if declared, ok := spec.(*ast.TypeSpec); ok && declared.Name.Name == name {
 			t, comment = declared.Type.(*ast.StructType), doc
 		}
@@ -49,6 +49,7 @@ func (p *page) declaredStruct(name string) (t *ast.StructType, comment string) {
 	if t == nil {
 		p.current.lacks(name)
 	}
+	p.tabled[t] = true
 	return t, comment
 }
 
@@ -90,7 +91,7 @@ func (p *page) Variables(name, omitted, setters string, groups ...string) string
 		}
 	}
 	if len(rows) > 0 {
-		panic(fmt.Errorf("%s.%s is in no group of variables: add it to %s", name, rows[0].names[0], pageTemplate))
+		panic(fmt.Errorf("%s.%s is in no group of variables: add it to %s", name, rows[0].names[0], pageTemplates))
 	}
 	return strings.Join(lines, "\n")
 }
@@ -172,7 +173,7 @@ func (p *page) Values(typeNames, omitted string) string {
 	for name := range strings.FieldsSeq(typeNames) {
 		var values []string
 		meaning, details := "", ""
-		p.declarations(func(spec ast.Spec, doc string) {
+		p.current.declarations(func(spec ast.Spec, doc string) {
 			switch spec := spec.(type) {
 			case *ast.TypeSpec:
 				if spec.Name.Name == name {
@@ -208,6 +209,21 @@ var number = regexp.MustCompile(`^-?\d+$`)
 
 // Guarantees prints the safety properties of the current package as a table, except for the omitted ones. Each must get a formula.
 func (p *page) Guarantees(omitted string) string {
+	return p.guaranteeTable(func(name string) bool { return !slices.Contains(strings.Fields(omitted), name) })
+}
+
+// SomeGuarantees is like Guarantees, for the given properties.
+func (p *page) SomeGuarantees(names string) string {
+	table := p.guaranteeTable(func(name string) bool { return slices.Contains(strings.Fields(names), name) })
+	for name := range strings.FieldsSeq(names) {
+		if !strings.Contains(table, "| `"+name+"` |") {
+			p.current.lacks(name)
+		}
+	}
+	return table
+}
+
+func (p *page) guaranteeTable(isDue func(name string) bool) string {
 	lines := []string{"| property | holds in each | meaning |", "|---|---|---|"}
 	for _, file := range p.current.own.fileNames() {
 		ast.Inspect(p.files[file], func(n ast.Node) bool {
@@ -217,7 +233,7 @@ func (p *page) Guarantees(omitted string) string {
 			}
 			fields := p.fields(literal)
 			name := fields["Name"]
-			if of, isSafety := holdsIn[fields["Kind"]]; isSafety && name != "" && !slices.Contains(strings.Fields(omitted), name) {
+			if of, isSafety := holdsIn[fields["Kind"]]; isSafety && name != "" && isDue(name) {
 				if fields["Restates"] != "" {
 					fields["Doc"] += " (restates a guard)"
 				}

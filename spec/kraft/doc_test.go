@@ -18,7 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-var updateQuotes = flag.Bool("update", false, "rewrite the rules that comments quote, and docs/protocol.md")
+var updateQuotes = flag.Bool("update", false, "rewrite the rules that comments quote, and the pages of the protocol")
 
 const (
 	quoteHeading = "//\n// Rules:\n//\n"
@@ -127,10 +127,10 @@ func quotes(code string, definitions map[string]string, seen map[string]bool) (l
 	return list
 }
 
-// A reader need not look up the rules, either in the source or on the page of the protocol.
+// A reader need not look up the rules, either in the source or on the pages of the protocol.
 func TestRulesAreQuoted(t *testing.T) {
 	t.Run("comments", checkComments)
-	t.Run("page", checkPage)
+	t.Run("pages", checkPages)
 }
 
 // checkComments checks that the comment of each function of the protocol ends with the rules that it calls.

@@ -83,7 +83,7 @@ func (c *Ctx) HandleFetchRequest(r *Replica, m *Msg, a Args, out *Outbox) bool {
 }
 
 // validateFetch begins the response to a fetch. Unless the sender's log is a prefix of the leader's, it has an error, a
-// snapshot to fetch, or the end of the latest epoch that both logs can share. ReplicatedLog.validateOffsetAndEpoch.
+// snapshot to fetch, or the end of the latest epoch that both logs can share. RaftLog.validateOffsetAndEpoch.
 //
 // Rules:
 //

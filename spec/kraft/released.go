@@ -86,7 +86,7 @@ var (
 		ID: "removed-leader-leaves-epoch", Title: "a resigned leader that is no voter moves to the next epoch, although it has no Pre-Vote", To: 309,
 	}
 	UpdateVoterNamesLeader = &Switch{
-		ID: "update-voter-names-leader", Title: "a replica learns the epoch and leader from a response to UpdateRaftVoter, which counts as a fetch",
+		ID: "update-voter-names-leader", Title: "a replica learns the epoch and leader from a response to UpdateRaftVoter, which counts as a fetch from 4.1",
 	}
 	ObserverRefusesPreVotes = &Switch{
 		ID: "observer-refuses-pre-votes", Title: "an observer that has fetched from its leader refuses pre-votes", From: 400,

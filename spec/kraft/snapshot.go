@@ -9,7 +9,7 @@ package kraft
 
 // TakeSnapshot adds a durable snapshot of all records below an offset. It ends at or below the high watermark, so
 // that its contents are never reverted, and at or below the flushed offset, so that the log continues from its end
-// (docs/divergence.md). Any role may take one. KIP-630 "Snapshot"; KafkaMetadataLog.createNewSnapshot.
+// (docs/divergence.md). Any role may take one. KIP-630 "Snapshot"; KafkaRaftLog.createNewSnapshot.
 //
 // Rules:
 //
@@ -61,7 +61,7 @@ func (c *Ctx) BeginSnapshot(r *Replica, a Args, _ *Outbox) bool {
 }
 
 // FinishSnapshot adds the snapshot that r has written, or deletes it if r could not take it any more: r may have
-// installed a later one meanwhile. KafkaMetadataLog.onSnapshotFrozen always adds it (docs/findings.md).
+// installed a later one meanwhile. KafkaRaftLog.onSnapshotFrozen always adds it (docs/findings.md).
 //
 // Rules:
 //
@@ -86,7 +86,7 @@ func keepsWritten(r *Replica) bool {
 }
 
 // AdvanceLogStart deletes the records below the end of an existing snapshot, and older snapshots. KIP-630 "When to
-// Increase the LogStartOffset"; KafkaMetadataLog.deleteBeforeSnapshot.
+// Increase the LogStartOffset"; KafkaRaftLog.deleteBeforeSnapshot.
 //
 // Rules:
 //
@@ -230,7 +230,7 @@ func (c *Ctx) HandleFetchSnapshotResponse(r *Replica, m *Msg, _ Args, _ *Outbox)
 
 // InstallSnapshot installs a fully received and verified snapshot. The follower replaces its whole log with an
 // empty one that starts at the snapshot's end, atomically with respect to crashes. KIP-630 "Fetching Snapshots";
-// KafkaMetadataLog.truncateToLatestSnapshot.
+// KafkaRaftLog.truncateToLatestSnapshot.
 //
 // Rules:
 //
@@ -289,7 +289,7 @@ func (c *Ctx) AbandonSnapshot(r *Replica, _ Args, _ *Outbox) bool {
 // BelowLog reports whether only a snapshot can serve a fetch: its offset is before the log start, it is at the log
 // start but follows a different record, or its last epoch precedes the first snapshot. A replica with an empty log
 // is redirected to the latest snapshot even if the log starts at 0. See KIP-630 "Fetch" and
-// ReplicatedLog.validateOffsetAndEpoch.
+// RaftLog.validateOffsetAndEpoch.
 func BelowLog(r *Replica, m *Msg) bool {
 	first := r.Snapshots.First()
 	return first.End > 0 && (m.Offset == 0 || m.Offset < r.LogStart || m.Offset == r.LogStart && m.LastEpoch != first.Epoch ||

@@ -21,7 +21,7 @@ const (
 
 func (c *Ctx) resetTimer() { c.Timer = TimerReset }
 
-// heard resets a follower's timer on a fetch response from its leader. FollowerState.resetFetchTimeout.
+// heard resets a follower's timer on a fetch response from its leader. FollowerState.resetFetchTimeoutForSuccessfulFetch.
 //
 // Rules:
 //
@@ -33,7 +33,7 @@ func (c *Ctx) heard(r *Replica, m *Msg) {
 }
 
 // heardOfLeader resets the timer of a follower that never stands, when a peer refuses its request but names the same leader. That
-// timer only makes it ask others, so it now tries its leader again. In Kafka, an observer ignores the timer instead (KAFKA-19354).
+// timer only makes it ask others, so it now tries its leader again. Since 4.2, Kafka's observer ignores the timer instead (KAFKA-19354).
 // A replica that may stand keeps its timer, since voters name a lost leader until they have elected another.
 //
 // Rules:

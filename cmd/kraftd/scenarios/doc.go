@@ -2,7 +2,7 @@
 // real directories and kraftd processes.
 //
 // The package contains only tests. Read scenario_test.go first: a scenario gives the initial directories, the
-// commands, and the expected directories, byte for byte where deterministic. docs/kip-1170.md and docs/kip-1262.md
+// commands, and the expected directories, byte for byte where deterministic. docs/protocol/bootstrap.md and docs/protocol/cluster-id.md
 // refer to scenarios by number:
 //
 //	go test -v -run TestScenario/07 ./cmd/kraftd/scenarios

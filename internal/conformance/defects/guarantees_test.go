@@ -29,7 +29,7 @@ func editsOf(name string) []planted.Edit {
 	return all[slices.IndexFunc(all, func(d planted.Fault) bool { return d.Name == name })].Edits
 }
 
-// negatedRows negates the guarantees of docs/kip-1170.md and docs/kip-1262.md. What is the beginning of the row.
+// negatedRows negates the guarantees of docs/protocol/bootstrap.md and docs/protocol/cluster-id.md. What is the beginning of the row.
 var negatedRows = []planted.Fault{
 	{Name: "format-writes-legacy", What: "format writes the zero checkpoint", Edits: []planted.Edit{
 		formatting("\t\tif err := metaprops.Write(", `if zero, err := fs.ReadFile(fsys, path.Join(d.Path, metadata.LogDir, metadata.ZeroID.FileName())); err == nil {
@@ -106,10 +106,10 @@ var negatedRows = []planted.Fault{
 const rowOfOldSoftware = "old software cannot use"
 
 func TestEveryRowIsNegated(t *testing.T) {
-	for _, page := range []string{"kip-1170.md", "kip-1262.md"} {
-		text, err := os.ReadFile(filepath.Join(root(t), "docs", page))
+	for _, page := range []string{"bootstrap.md", "cluster-id.md"} {
+		text, err := os.ReadFile(filepath.Join(root(t), "docs", "protocol", page))
 		require.NoError(t, err)
-		_, table, found := strings.Cut(string(text), "| the KIP says |")
+		_, table, found := strings.Cut(string(text), "| rule | whose |")
 		require.True(t, found, page)
 		table, _, _ = strings.Cut(table, "\n\n")
 		for _, row := range strings.Split(table, "\n| ")[1:] {

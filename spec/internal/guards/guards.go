@@ -1,7 +1,7 @@
 // Package guards says why each guard of the specification is there. A [Row] names a counterexample that the guard
 // prevents, or gives a reason why there is none.
 //
-// docs/protocol.md shows the rows under their actions, and docs/without.md has the counterexamples. Package audit
+// The pages under docs/protocol show the rows under their actions, and docs/without.md has the counterexamples. Package audit
 // requires a row for each guard, finds each counterexample again, and tries to refute each reason. The rows of the replica are
 // written in the comments of its actions.
 package guards
