@@ -113,7 +113,7 @@ be running and have caught up. Its id and addresses are read from its configurat
 
 // newController returns the voter that a configuration and its directory describe.
 func newController(file string) (v log.Voter, err error) {
-	c, err := loadConfig(file)
+	c, err := kraftd.LoadConfig(nil, file)
 	if err != nil {
 		return v, err
 	}

@@ -38,7 +38,7 @@ Exit codes: 0 healthy, 1 not healthy, 2 invalid usage or configuration.`,
   docker exec controller-1 /kraftd health`,
 		Args: cmdline.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := loadConfig(file)
+			c, err := kraftd.LoadConfig(nil, file)
 			if err != nil {
 				return err
 			}

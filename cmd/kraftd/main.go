@@ -64,7 +64,7 @@ Flags may have one dash or two. Exit codes: 0 success, 1 failure, 2 invalid usag
 		root.AddCommand(commands...)
 	}
 	const other = "Other commands:"
-	group("Running a node:", kraftd.StartCommand(), newFormat(), newPreflight(), newHealth())
+	group("Running a node:", kraftd.StartCommand(), kraftd.FormatCommand(), newPreflight(), newHealth())
 	rebuild := newRecover()
 	rebuild.PersistentPreRun = func(*cobra.Command, []string) { fs.InheritOwners() }
 	group("Operating a quorum:", newQuorum(), newDump(), newBackup(), rebuild)

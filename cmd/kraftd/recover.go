@@ -168,7 +168,7 @@ func loadNode(file string) (*config.Config, node.Config, error) {
 // loadStorage reads a file, of which only the keys about storage must be valid, or else the variables of a container.
 func loadStorage(file string) (*config.Config, error) {
 	if file == "" {
-		return loadConfig(file)
+		return kraftd.LoadConfig(nil, file)
 	}
 	c, err := config.LoadStorage(file)
 	if err != nil {

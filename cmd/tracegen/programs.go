@@ -65,10 +65,10 @@ func (s *simulation) newProgramRuns(out string) (p *programRuns, err error) {
 	if s.programs == "all" {
 		p.names = programs.Names
 	}
-	isScripted := slices.Contains([]string{programs.Discovery, programs.Starts, programs.Volumes, programs.Returns}, s.programs)
+	isScripted := slices.Contains([]string{programs.Discovery, programs.Starts, programs.Settings, programs.Volumes, programs.Returns}, s.programs)
 	for _, name := range p.names {
 		if !slices.Contains(programs.Names, name) && !isScripted {
-			return nil, fmt.Errorf("-programs %q: want all, or some of %s, or only discovery, starts, volumes or returns",
+			return nil, fmt.Errorf("-programs %q: want all, or some of %s, or only discovery, starts, settings, volumes or returns",
 				name, strings.Join(programs.Names, ","))
 		}
 	}
@@ -150,6 +150,8 @@ func (s *simulation) runPrograms(out string, base sim.Config, seeds [][2]uint64,
 		expected = programs.ExpectedOfVolumes()
 	case programs.Returns:
 		expected = programs.ExpectedOfReturns()
+	case programs.Settings:
+		expected = programs.ExpectedOfSettings()
 	case programs.Starts:
 		expected = programs.ExpectedOfStarts()
 		fmt.Fprintln(p.stdout, "goals reached:", programs.SetupScore(p.counts))

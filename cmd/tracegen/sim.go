@@ -43,7 +43,7 @@ func (s *simulation) register(cmd *cobra.Command) {
 		flags.Int64Var(&s.base.Steps, "steps", 0, "maximum replica steps while faults and clients are active (default: no limit)")
 	})
 	cmdline.Group(cmd, "Whole programs", func(flags *pflag.FlagSet) {
-		flags.StringVar(&s.programs, "programs", "", "simulate these `programs` in turn: kraftd, memory, disk, or all; or only discovery, starts, volumes or returns")
+		flags.StringVar(&s.programs, "programs", "", "simulate these `programs` in turn: kraftd, memory, disk, or all; or only discovery, starts, settings, volumes or returns")
 		flags.BoolVar(&s.exact, "exact", false, "build them with a deterministic copy of Go's runtime (needs Go and the source). "+
 			"By default, that is done only to repeat a failure, and with -exact=false never")
 		flags.BoolVar(&s.hostile, "hostile", false, "add ageing machines, delays, large data and checks of resources (default: with -exact)")

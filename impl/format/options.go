@@ -82,11 +82,6 @@ func New(o Options) (*Plan, error) {
 	return p, nil
 }
 
-// dynamic reports whether the options ask for a dynamic quorum.
-func (o *Options) dynamic() bool {
-	return !o.StaticVoters && (o.Standalone != nil || o.Initial != nil || o.NoInitial)
-}
-
 // quorum validates the options that set the initial voters.
 func (p *Plan) quorum() error {
 	o := &p.o
@@ -108,15 +103,14 @@ func (p *Plan) quorum() error {
 		return errors.New("controller.quorum.voters is not set, so the initial voters must be specified: " +
 			"want one of -standalone, -initial-controllers and -no-initial-controllers")
 	}
-	if o.dynamic() {
+	if !o.StaticVoters {
 		p.kraft = 1
 	}
 	if level, ok := o.Features[metadata.KRaftVersionFeature]; ok && level != p.kraft {
-		if o.dynamic() {
-			return fmt.Errorf("-feature %s=%d: a dynamic quorum requires %[1]s 1", metadata.KRaftVersionFeature, level)
+		if !o.StaticVoters {
+			return fmt.Errorf("-feature %s=%d: want 1, since controller.quorum.voters is not set", metadata.KRaftVersionFeature, level)
 		}
-		return fmt.Errorf("-feature %s=%d: want 0, unless controller.quorum.voters is not set and one of -standalone, "+
-			"-initial-controllers and -no-initial-controllers is given", metadata.KRaftVersionFeature, level)
+		return fmt.Errorf("-feature %s=%d: want 0, since controller.quorum.voters is set", metadata.KRaftVersionFeature, level)
 	}
 	switch {
 	case o.Standalone != nil:
@@ -176,12 +170,13 @@ func (p *Plan) credentials() error {
 	if len(p.o.Credentials) > 0 && p.version < metadata.ScramVersion {
 		return fmt.Errorf("-add-scram requires %s %s or later, but the selected version is %s", metadata.VersionFeature, metadata.ScramVersion, p.version)
 	}
-	for i, c := range p.o.Credentials {
-		for _, other := range p.o.Credentials[:i] {
-			if c.Name == other.Name && c.Mechanism == other.Mechanism {
-				return fmt.Errorf("-add-scram: %s of %q is given twice", c.Mechanism, c.Name)
-			}
+	given := map[string]bool{}
+	for _, c := range p.o.Credentials {
+		name := fmt.Sprintf("%s of %q", c.Mechanism, c.Name)
+		if given[name] {
+			return fmt.Errorf("-add-scram: %s is given twice", name)
 		}
+		given[name] = true
 	}
 	return nil
 }

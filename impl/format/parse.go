@@ -40,7 +40,7 @@ func ParseVoters(s, name string) ([]log.Voter, error) {
 	if err := config.CheckAddresses(at); err != nil {
 		return nil, err
 	}
-	slices.SortFunc(voters, func(a, b log.Voter) int { return cmp.Compare(a.ID, b.ID) }) // Kafka writes the voters in this order
+	slices.SortFunc(voters, func(a, b log.Voter) int { return cmp.Compare(a.ID, b.ID) })
 	return voters, nil
 }
 

@@ -1,4 +1,4 @@
-// Package kraftd implements kraftd start: the process around a node.
+// Package kraftd implements kraftd start, the process around a node, and kraftd format (format.go, formatflags.go).
 //
 // Begin with [Start]. flags.go parses the command line, and config.go maps a configuration onto a node.
 // autoformat.go, emptied.go and directories.go prepare the log directories. discover.go, clusterid.go and register.go join the

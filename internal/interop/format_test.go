@@ -3,166 +3,68 @@
 package interop
 
 import (
-	"encoding/base64"
-	"encoding/binary"
-	"encoding/hex"
+	"flag"
 	"fmt"
-	"hash/crc32"
-	"maps"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metadata"
-	"github.com/quorate/quorate/internal/shared/kraftdconfig"
+	"github.com/quorate/quorate/internal/simulation/formats"
 	"github.com/stretchr/testify/require"
 )
 
-const (
-	alice = `SCRAM-SHA-256=[name=alice,salt="MWx2NHBkbnc0ZndxN25vdGN4bTB5Y3ZlMg==",password=secret,iterations=8192]`
-	bob   = `SCRAM-SHA-512=[name=bob,salt="N3E=",saltedpassword="YCE="]`
-)
+const alice = `SCRAM-SHA-256=[name=alice,salt="MWx2NHBkbnc0ZndxN25vdGN4bTB5Y3ZlMg==",password=secret,iterations=8192]`
 
-const initialControllers = "1@127.0.0.1:9091:JEXY6aqzQY-32P5TStzaFg,2@127.0.0.1:9092:MvDxzVmcRsaTz33bUuRU6A"
+var updateFormats = flag.Bool("formats.update", false, "store the answers of kafka-storage format, instead of comparing them with the stored ones")
 
-var static = "controller.quorum.voters=1@127.0.0.1:9091"
-
-var dynamic = "controller.quorum.bootstrap.servers=127.0.0.1:9091"
-
-// formatCases lists the cases that both kafka-storage and kraftd format. lines holds extra configuration lines.
-var formatCases = []struct {
-	name  string
-	lines []string
-	args  []string
-}{
-	{"static", []string{static}, nil},
-	{"static with release", []string{static}, []string{"--release-version", "3.4"}},
-	{"static with features", []string{static}, []string{"--release-version", "4.0", "--feature", "group.version=0", "--feature", "eligible.leader.replicas.version=1", "--feature", "kraft.version=0"}},
-	{"static without initial controllers", []string{static}, []string{"--no-initial-controllers"}},
-	{"static with credentials", []string{static}, []string{"--add-scram", alice, "--add-scram", bob}},
-	{"standalone", []string{dynamic}, []string{"--standalone"}},
-	{"standalone with version", []string{dynamic, "unstable.feature.versions.enable=true"}, []string{"--standalone", "--feature", "metadata.version=34"}},
-	{"unstable", []string{static, "unstable.feature.versions.enable=true"}, nil},
-	{"initial controllers", []string{dynamic}, []string{"--initial-controllers", initialControllers}},
-	{"initial controllers with others", []string{dynamic}, []string{"--initial-controllers", strings.Replace(initialControllers, "1@", "3@", 1)}},
-	{"no initial controllers", []string{dynamic}, []string{"--no-initial-controllers"}},
-	{"broker", []string{dynamic, "process.roles=broker", "listeners=PLAINTEXT://127.0.0.1:9092"}, nil},
-	{"broker with initial controllers", []string{dynamic, "process.roles=broker", "listeners=PLAINTEXT://127.0.0.1:9092"}, []string{"--initial-controllers", initialControllers}},
-
-	// Both tools refuse these cases and write nothing.
-	{"refused: static and standalone", []string{static}, []string{"--standalone"}},
-	{"refused: nothing said", []string{dynamic}, nil},
-	{"refused: broker and standalone", []string{dynamic, "process.roles=broker", "listeners=PLAINTEXT://127.0.0.1:9092"}, []string{"--standalone"}},
-	{"refused: credential too early", []string{static}, []string{"--release-version", "3.4", "--add-scram", alice}},
-	{"refused: not for production", []string{static}, []string{"--feature", "metadata.version=34"}},
-	{"refused: kraft.version", []string{static}, []string{"--feature", "kraft.version=1"}},
-	{"refused: needs", []string{static}, []string{"--release-version", "3.9", "--feature", "eligible.leader.replicas.version=1"}},
-}
-
-// TestFormat formats directories with kafka-storage and with kraftd. Both must write the same files with the same
-// bytes, except for timestamps and random directory ids.
+// TestFormat gives the drawn lines of package formats to kafka-storage, in one JVM. The test of that package compares
+// kraftd with the stored answers.
 func TestFormat(t *testing.T) {
-	for _, c := range formatCases {
-		t.Run(c.name, func(t *testing.T) {
-			both := map[string]map[string]string{}
-			for _, kind := range []string{"kafka", "kraftd"} {
-				root := t.TempDir()
-				config := kraftdconfig.Controller(1, "127.0.0.1:9091", root+"/d0", root+"/d1").Without("controller.quorum.voters")
-				file := config.With(c.lines...).Write(t, filepath.Join(root, "node.properties"))
-				args := append([]string{"format", "-c", file, "-t", "my cluster"}, c.args...)
-				var out string
-				var err error
-				if kind == "kafka" {
-					out, err = tryTool(t, storageTool, args...)
-				} else {
-					out, err = tryKraftd(args...)
-				}
-				require.Equal(t, strings.HasPrefix(c.name, "refused"), err != nil, "%s: %s", kind, out)
-				both[kind] = masked(t, root)
-			}
-			// kraftd locks the directories while it formats them. Kafka creates the same empty file when it starts.
-			maps.DeleteFunc(both["kraftd"], func(name, content string) bool { return filepath.Base(name) == ".lock" && content == "" })
-			require.Equal(t, slices.Sorted(maps.Keys(both["kafka"])), slices.Sorted(maps.Keys(both["kraftd"])))
-			for name, want := range both["kafka"] {
-				require.Equal(t, want, both["kraftd"][name], name)
-			}
-		})
+	if kafka.version != formats.Release {
+		t.Skipf("the stored answers are those of Kafka %s", formats.Release)
 	}
-}
-
-var comment = regexp.MustCompile(`(?m)^#.*\n`)
-
-// masked returns the contents of the files below root by name, with timestamps zeroed and random directory ids
-// masked.
-func masked(t *testing.T, root string) map[string]string {
-	all := map[string]string{}
-	drawn := regexp.MustCompile(`directory\.id=(\S+)`)
-	var ids []string
-	require.NoError(t, filepath.WalkDir(root, func(name string, e os.DirEntry, err error) error {
-		if err != nil || e.IsDir() || e.Name() == "node.properties" {
-			return err
+	lines, dir := formats.Lines(), t.TempDir()
+	rootOf := func(i int) string { return filepath.Join(dir, fmt.Sprint(i)) }
+	var input strings.Builder
+	for i, line := range lines {
+		commands, err := line.ForKafka().Prepare(fs.OS{}, rootOf(i))
+		require.NoError(t, err)
+		for _, args := range commands {
+			fmt.Fprintln(&input, strings.Join(args, "\x00"))
 		}
-		b, err := os.ReadFile(name)
-		rel, _ := filepath.Rel(root, name)
-		all[rel] = string(b)
-		if m := drawn.FindSubmatch(b); m != nil && !strings.Contains(initialControllers, string(m[1])) {
-			ids = append(ids, string(m[1]))
-		}
-		return err
-	}))
-	for name, content := range all {
-		switch {
-		case strings.HasSuffix(name, ".checkpoint"):
-			content = maskedBatches(t, content, ids)
-		default:
-			lines := strings.Split(strings.TrimSpace(comment.ReplaceAllString(content, "")), "\n")
-			slices.Sort(lines) // Kafka writes the lines in arbitrary order
-			content = strings.Join(lines, "\n")
-			for _, id := range ids {
-				content = strings.ReplaceAll(content, id, "(drawn)")
-			}
-		}
-		all[name] = content
 	}
-	return all
-}
-
-// maskedBatches verifies the checksums of batches, then dumps the batches without timestamps, checksums and random
-// directory ids.
-func maskedBatches(t *testing.T, content string, ids []string) string {
-	b := []byte(content)
-	for at := 0; at < len(b); {
-		size := 12 + int(binary.BigEndian.Uint32(b[at+8:]))
-		one := b[at : at+size]
-		require.Equal(t, binary.BigEndian.Uint32(one[17:]), crc32.Checksum(one[21:], crc32.MakeTable(crc32.Castagnoli)))
-		clear(one[17:21])
-		clear(one[27:43])
-		if at == 0 { // SnapshotHeader: LastContainedLogTimestamp
-			clear(one[73:81])
-		}
-		at += size
-	}
-	for _, id := range ids {
-		b = []byte(strings.ReplaceAll(string(b), string(decodeID(t, id)), strings.Repeat("D", 16)))
-	}
-	return fmt.Sprintf("%d bytes\n%s", len(b), hex.Dump(b))
-}
-
-func decodeID(t *testing.T, id string) []byte {
-	b, err := base64.RawURLEncoding.DecodeString(id)
+	cmd := javaCommand(t.Context(), t, filepath.Join(dir, "log"), "testdata/Formats.java")
+	cmd.Stdin = strings.NewReader(input.String())
+	out, err := cmd.Output()
 	require.NoError(t, err)
-	return b
-}
+	results := regexp.MustCompile(`(?m)^(accepts|refuses) (.*)$`).FindAllStringSubmatch(string(out), -1)
+	require.Len(t, results, strings.Count(input.String(), "\n"))
 
-func tryKraftd(args ...string) (string, error) {
-	out, err := exec.Command(kraftd, args...).CombinedOutput()
-	return string(out), err
+	var answers strings.Builder
+	for i, line := range lines {
+		var runs []formats.Run
+		for range line.Runs() {
+			runs, results = append(runs, formats.Run{Accepted: results[0][1] == "accepts", Output: results[0][2]}), results[1:]
+		}
+		answer, files, err := line.Observe(fs.OS{}, rootOf(i), runs)
+		require.NoError(t, err)
+		fmt.Fprintln(&answers, answer)
+		if *updateFormats {
+			t.Logf("line %d: %.600v\n%.3000s", i+1, runs, files)
+		}
+	}
+	const stored = "../simulation/formats/kafka.txt"
+	if *updateFormats {
+		require.NoError(t, os.WriteFile(stored, []byte(answers.String()), 0o666))
+	}
+	want, err := os.ReadFile(stored)
+	require.NoError(t, err)
+	require.Equal(t, string(want), answers.String(), "if the lines have changed, repeat this test with -formats.update")
 }
 
 // TestDynamicQuorum starts Kafka on a directory from kraftd format -standalone. The log starts with the voters,

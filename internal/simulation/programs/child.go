@@ -75,7 +75,7 @@ func (job Job) serve() error {
 	crand.Reader = &seededReader{source: rand.NewChaCha8(key)}
 	perform := job.perform
 	switch job.Program {
-	case Starts:
+	case Starts, Settings:
 		perform = job.performStarts
 	case Volumes, Returns:
 		perform = job.performVolumes

@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/internal/simulation/decisions"
 	"github.com/quorate/quorate/internal/simulation/simcluster"
 	"github.com/quorate/quorate/internal/simulation/simcluster/controllers"
+	"github.com/quorate/quorate/internal/simulation/starts"
 	"github.com/quorate/quorate/spec/bootstrap"
 	"github.com/quorate/quorate/spec/clusterid"
 	"github.com/quorate/quorate/spec/designs/leadership"
@@ -156,6 +157,9 @@ func ExpectedOfStarts() []string {
 	return keys
 }
 
+// ExpectedOfSettings returns the counts that a few seeds of [Settings] must have.
+func ExpectedOfSettings() []string { return append(starts.SettingsGoals(), commits, equalStates) }
+
 // SetupScore says how many goals of bootstrap and of cluster ids some runs have reached, of those that a correct program can.
 // A line follows for each other goal. make check shows them.
 func SetupScore(counts map[string]int) string {
@@ -182,7 +186,7 @@ func SetupScore(counts map[string]int) string {
 
 // Expected returns what a few runs of some programs reach, or a campaign of them.
 func Expected(names []string, campaign bool) []string {
-	keys := append(electionGoals.expected(campaign), commits, equalStates, linearizable)
+	keys := append(electionGoals.expected(campaign), commits, equalStates, linearizable, simcluster.InputsBelowLimit, simcluster.InputsAboveLimit)
 	if slices.Contains(names, "kraftd") {
 		keys = append(keys, "checked: "+decisions.Accepted, "checked: "+decisions.Refused)
 		keys = slices.Concat(keys, bootstrapGoals.expected(campaign), clusterIDGoals.expected(campaign), leadershipGoals.expected(campaign))

@@ -15,6 +15,9 @@ import (
 // Starts is kraftd on the disks of the models, and under enumerated interruptions. It runs only if it is named.
 const Starts = "starts"
 
+// Settings is kraftd without faults, with drawn settings. It runs only if it is named.
+const Settings = "settings"
+
 const interruptions, missedPoints = "action: interruption", "excuse: a point of interruption did not recur"
 
 // performStarts runs and validates trials, up to the first that fails. It leaves the log and the recording of that one.
@@ -22,13 +25,22 @@ func (job Job) performStarts() (Result, error) {
 	debug.SetGCPercent(400)
 	result := Result{Counts: map[string]int{}}
 	dir := filepath.Join(job.Dir, simcluster.TraceDir(0))
-	for t := range starts.Trials(job.Seed) {
+	trials := starts.Trials
+	if job.Program == Settings {
+		trials = starts.Settings
+	}
+	for t := range trials(job.Seed) {
 		rejection, err := validateTrial(t, dir, result.Counts)
 		if err != nil {
 			return result, err
 		}
 		failure := joinFailures(t.Failure, rejection)
 		result.Counts["checked: "+t.Group]++
+		for _, goal := range starts.SettingsGoals() {
+			if n := t.Counts[goal]; n > 0 {
+				result.Counts[goal] += n
+			}
+		}
 		if t.Interrupted {
 			result.Counts[interruptions]++
 		} else if t.Missed() {

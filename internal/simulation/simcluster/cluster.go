@@ -149,6 +149,7 @@ type Cluster struct {
 	step            *step    // or nil
 	traffic         *traffic // or nil
 	latencies       latencies
+	limits          limits
 	largeBytes      int                            // written so far
 	warnings        map[*simhost.Process][]warning // guarded by logMu
 	trial           *trial                         // set once a trial has done its damage

@@ -1,5 +1,10 @@
 package simcluster
 
+import (
+	"slices"
+	"time"
+)
+
 const (
 	// Every largeEvery-th seed has large values. That is coprime to the number of programs, so each gets some.
 	largeEvery = 5
@@ -32,6 +37,53 @@ func (c *Cluster) LargeSize(r Random, limit int) int {
 		size = limit
 	}
 	size = min(size, limit)
+	c.largeBytes += size
+	return size
+}
+
+// smallLimit is the largest limit that a run without large values fills with one input.
+const smallLimit = 16 << 10
+
+// These count the inputs of [Cluster.SizeBesideLimit].
+const InputsBelowLimit, InputsAboveLimit = "checked: input just below a limit", "checked: input just above a limit"
+
+// limits are the numbers of bytes that a run has drawn as limits of its nodes.
+type limits struct {
+	drawn  []int
+	inputs int
+}
+
+// DrawLimit picks a limit in bytes for the nodes. The run's clients then write inputs on both sides of it. 0 stands for the
+// program's default.
+func (c *Cluster) DrawLimit(r Random, of ...int) int {
+	limit := Pick(r, of...)
+	if limit > 0 && (c.Large || limit <= smallLimit) && !slices.Contains(c.limits.drawn, limit) {
+		c.limits.drawn = append(c.limits.drawn, limit)
+	}
+	return limit
+}
+
+// SizeBesideLimit returns the size of the next input, or 0 if none is due. The inputs are spread over the first half of the
+// run, and take both sides of each drawn limit in turn. Headers add up to about 200 bytes, so some of those below just exceed it.
+func (c *Cluster) SizeBesideLimit(r Random) int {
+	const headers = 200
+	l := &c.limits
+	count := 2 * len(l.drawn)
+	if !c.Large {
+		count *= 3
+	}
+	if l.inputs == count || c.Calm() || c.Now() < c.Duration/2*time.Duration(l.inputs+1)/time.Duration(count) {
+		return 0
+	}
+	size := l.drawn[l.inputs/2%len(l.drawn)]
+	if l.inputs%2 == 0 {
+		size = max(1, size-1-r.IntN(2*headers))
+		c.Counts[InputsBelowLimit]++
+	} else {
+		size += 1 + r.IntN(headers)
+		c.Counts[InputsAboveLimit]++
+	}
+	l.inputs++
 	c.largeBytes += size
 	return size
 }

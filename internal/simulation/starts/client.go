@@ -103,12 +103,16 @@ func (t *Trial) converge(nodes ...*node) {
 	}
 }
 
-// finalizedVersion returns the metadata.version that a node reports as finalized, or 0.
-func (n *node) finalizedVersion() (version metadata.Version) {
+func versionsRequest() kmsg.Request {
 	q := kmsg.NewPtrApiVersionsRequest()
 	q.ClientSoftwareName, q.ClientSoftwareVersion = "tracegen", "1"
+	return q
+}
+
+// finalizedVersion returns the metadata.version that a node reports as finalized, or 0.
+func (n *node) finalizedVersion() (version metadata.Version) {
 	n.t.await("ApiVersions is answered", func() bool {
-		response, err := n.ask(q)
+		response, err := n.ask(versionsRequest())
 		if err != nil {
 			return false
 		}

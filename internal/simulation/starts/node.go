@@ -100,11 +100,17 @@ func (t *Trial) serve(member *simcluster.Node, p *simhost.Process) error {
 
 // format runs kraftd format -ignore-formatted. A controller that names only its own address becomes a quorum by itself.
 func (n *node) format(id clusterid.ID) error {
+	if n.settings[controllers.ServersKey] == n.Addr() {
+		return n.formatWith(idText(id), controllers.Standalone)
+	}
+	return n.formatWith(idText(id), controllers.NoInitialVoters)
+}
+
+func (n *node) formatWith(clusterID string, flags ...string) error {
 	n.t.driver.Configure(n.Node, n.settings)
 	n.Process = n.t.Start(n.Computer)
 	defer n.Process.Kill()
-	standalone := n.settings[controllers.ServersKey] == n.Addr()
-	return n.t.driver.Format(n.Process, controllers.Format{ClusterID: idText(id), Standalone: standalone})
+	return n.t.driver.Format(n.Process, clusterID, flags...)
 }
 
 // stop ends the node's process, if it has one, and waits for that.

@@ -3,7 +3,8 @@
 //
 // A [Trial] starts a node from one kind of disk that a model reaches, and compares the outcome with the specification's
 // (bootstrap.go, clusterid.go). Or it performs a script, and interrupts that at one change of a disk (interrupt.go,
-// scripts.go). The caller validates the recordings of both. [ReplaceDisks] uses the same nodes to test the validator.
+// scripts.go). The caller validates the recordings of both. [Settings] uses the same nodes to draw an
+// operator's choices, and [ReplaceDisks] to test the validator.
 package starts
 
 import (

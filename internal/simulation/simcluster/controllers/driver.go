@@ -13,8 +13,6 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/quorate/quorate/impl/config"
-	"github.com/quorate/quorate/impl/format"
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/kraftd"
 	"github.com/quorate/quorate/internal/shared/client"
@@ -63,35 +61,10 @@ func (d *Driver) Configure(n *simcluster.Node, s Settings) {
 	d.c.Must(fs.WriteFile(n.Computer.Disk(), configFile, s.render()))
 }
 
-// Format has the flags of kraftd format -ignore-formatted. A controller of a dynamic quorum with neither Standalone nor
-// InitialVoters gets -no-initial-controllers.
-type Format struct {
-	ClusterID     string
-	Standalone    bool
-	InitialVoters string
-}
-
-// Format formats the node that a process's computer is configured for.
-func (d *Driver) Format(p *simhost.Process, flags Format) error {
-	return d.c.CallIn(p, 0, func(context.Context) error {
-		file, err := config.LoadOn(p.Host, configFile, nil, nil)
-		if err != nil {
-			return err
-		}
-		o, err := kraftd.FormatOptions(file, flags.ClusterID, flags.Standalone)
-		o.IgnoreFormatted = true
-		switch {
-		case o.StaticVoters || flags.Standalone || !o.Controller:
-		case flags.InitialVoters != "":
-			o.Initial, err = format.ParseVoters(flags.InitialVoters, ListenerName)
-		default:
-			o.NoInitial = true
-		}
-		if err != nil {
-			return err
-		}
-		return kraftd.Format(file, o, d.c.Output(p), func(string) {})
-	})
+// Format runs kraftd format -ignore-formatted with the file of [Driver.Configure], a cluster id and any other flags.
+func (d *Driver) Format(p *simhost.Process, clusterID string, flags ...string) error {
+	flags = append(ConfigFlags(), append([]string{"--ignore-formatted", "--cluster-id", clusterID}, flags...)...)
+	return d.c.CallIn(p, 0, func(context.Context) error { return run(kraftd.FormatCommand(), p, d.c.Output(p), io.Discard, flags) })
 }
 
 // Start runs kraftd start until it exits.
@@ -148,13 +121,16 @@ func (d *Driver) LoggedLeader() (leader *simcluster.Node) {
 	return leader
 }
 
-// start runs kraftd start, and returns the error with which it exits.
-func start(p *simhost.Process, stdout, stderr io.Writer, flags []string) (err error) {
-	cmd := kraftd.StartCommand()
+func start(p *simhost.Process, stdout, stderr io.Writer, flags []string) error {
+	return run(kraftd.StartCommand(), p, stdout, stderr, flags)
+}
+
+// run runs a command of kraftd, and returns the error with which it exits.
+func run(cmd *cobra.Command, p *simhost.Process, stdout, stderr io.Writer, flags []string) (err error) {
 	cmd.SetContext(host.NewContext(context.Background(), p.Host))
-	run := cmd.RunE
+	body := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		err = run(cmd, args)
+		err = body(cmd, args)
 		return err
 	}
 	code := cmdline.Run(cmd, flags, stdout, stderr)

@@ -24,14 +24,14 @@ const (
 // drawSizes draws the sizes of responses, and in a run with large values those of segments.
 func (k *Program) drawSizes(r simcluster.Random) {
 	s := k.settings
-	s["controller.quorum.fetch.max.bytes"] = simcluster.Pick(r, 1<<10, 1<<20, 1<<20)
+	s["controller.quorum.fetch.max.bytes"] = k.c.DrawLimit(r, 1<<10, 1<<20, 1<<20)
 	if !k.c.Large {
 		return
 	}
-	logBytes := simcluster.Pick(r, 256<<10, 1<<20)
+	logBytes := k.c.DrawLimit(r, 256<<10, 1<<20)
 	s["metadata.log.max.record.bytes.between.snapshots"], s["internal.metadata.log.segment.bytes"] = logBytes, logBytes
 	s["metadata.max.retention.bytes"] = 2 * logBytes
-	s["controller.quorum.fetch.snapshot.max.bytes"] = simcluster.Pick(r, 100<<10, 1<<20)
+	s["controller.quorum.fetch.snapshot.max.bytes"] = k.c.DrawLimit(r, 100<<10, 1<<20)
 }
 
 // writeLarge sends large requests until the faults end. Now and then it creates a wide topic, and soon deletes it.
@@ -42,7 +42,7 @@ func (k *Program) writeLarge(r simcluster.Random) {
 			continue
 		}
 		if size := c.LargeSize(r, wire.MaxRequest-4<<10); size > 0 {
-			k.ask(largeConfigs(r, size)) // the nodes' states are compared
+			k.ask(largeConfigs(r, size, largeResources)) // the nodes' states are compared
 		}
 		round++
 		switch round % 30 {
@@ -55,10 +55,22 @@ func (k *Program) writeLarge(r simcluster.Random) {
 	}
 }
 
-// largeConfigs returns a request whose values have some size in all.
-func largeConfigs(r simcluster.Random, size int) kmsg.Request {
+// writeBesideLimits sends the requests whose sizes lie beside the drawn limits.
+func (k *Program) writeBesideLimits(r simcluster.Random) {
+	for c := k.c; !c.Calm(); c.Sleep(c.Unit / 2) {
+		if k.quiet || k.leader < 0 {
+			continue
+		}
+		if size := c.SizeBesideLimit(r); size > 0 {
+			k.ask(largeConfigs(r, size, 1+size/maxValue)) // the nodes' states are compared
+		}
+	}
+}
+
+// largeConfigs returns a request whose values have some size in all, as far as the first few resources hold it.
+func largeConfigs(r simcluster.Random, size, resources int) kmsg.Request {
 	q := new(kmsg.IncrementalAlterConfigsRequest)
-	for _, resource := range r.Perm(largeResources) {
+	for _, resource := range r.Perm(min(resources, largeResources)) {
 		if size <= 0 {
 			break
 		}

@@ -58,8 +58,10 @@ func (k *Program) startOutsider(n *simcluster.Node) *simhost.Process {
 	p := k.c.Start(n.Computer)
 	k.c.Go(func() {
 		defer p.Kill()
-		if k.Format(p, Format{ClusterID: differential.ClusterID}) == nil {
-			k.c.Call(0, func(context.Context) error { return start(p, io.Discard, k.c.Output(p), ConfigFlags()) })
+		if k.Format(p, differential.ClusterID) == nil {
+			k.c.Call(0, func(context.Context) error {
+				return start(p, io.Discard, k.c.Output(p), ConfigFlags())
+			})
 		}
 	})
 	return p

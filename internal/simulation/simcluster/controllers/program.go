@@ -61,6 +61,7 @@ func (k *Program) Begin(c *simcluster.Cluster) []simcluster.Action {
 		c.Go(func() { k.useRegisters(r, id) })
 	}
 	k.startScripts(k.random.Fork())
+	c.Go(func() { k.writeBesideLimits(c.Source("sizes beside limits")) })
 	if c.Large {
 		r := k.random.Fork()
 		c.Go(func() { k.writeLarge(r) })

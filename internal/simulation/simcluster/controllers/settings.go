@@ -97,11 +97,14 @@ func (s Settings) render() (file []byte) {
 	return file
 }
 
-// InitialVoters returns a value for kraftd format -initial-controllers, with new directory ids.
+// These flags of kraftd format choose the voters of a dynamic quorum. With static voters, NoInitialVoters has no effect.
+const Standalone, NoInitialVoters = "--standalone", "--no-initial-controllers"
+
+// InitialVoters returns the third such flag, with new directory ids.
 func InitialVoters(nodes []*simcluster.Node) string {
 	var voters []string
 	for _, n := range nodes {
 		voters = append(voters, fmt.Sprintf("%d@%s:%s", n.ID, n.Addr(), metaprops.NewDirectoryID()))
 	}
-	return strings.Join(voters, ",")
+	return "--initial-controllers=" + strings.Join(voters, ",")
 }

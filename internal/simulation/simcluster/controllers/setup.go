@@ -31,7 +31,7 @@ type setup struct {
 	dynamic, autoJoin      bool
 	release                string
 	twoListeners, unstable bool
-	initialVoters          string   // for -initial-controllers
+	initialVoters          string   // the flag -initial-controllers
 	settings               Settings // of all nodes
 }
 
@@ -47,11 +47,11 @@ func (k *Program) drawSetup() {
 		k.release = releases[len(releases)-1-int(k.c.Seed%2)] // with and without an id in the log
 	}
 	k.unstable = !r.OneIn(3) || k.logHasClusterID()
-	logBytes := simcluster.Pick(r, 2<<10, 8<<10, 1<<20)
+	logBytes := k.c.DrawLimit(r, 2<<10, 8<<10, 1<<20)
 	k.settings = Settings{
 		"log.dirs": simcluster.Pick(r, simcluster.DataDir, simcluster.DataDir+",/more"),
 		lingerKey:  simcluster.Pick(r, 0, 0, 25),
-		"controller.quorum.fetch.snapshot.max.bytes": simcluster.Pick(r, 1<<10, 1<<20),
+		"controller.quorum.fetch.snapshot.max.bytes": k.c.DrawLimit(r, 1<<10, 1<<20),
 		"metadata.max.idle.interval.ms":              simcluster.Pick(r, 0, 500),
 		"leader.imbalance.check.interval.seconds":    10,
 		"unclean.leader.election.enable":             r.OneIn(4),
@@ -109,11 +109,15 @@ func (k *Program) needsFormat(n *simcluster.Node) bool {
 }
 
 func (k *Program) format(n *simcluster.Node, p *simhost.Process) error {
-	flags := Format{ClusterID: differential.ClusterID, Standalone: k.creation == byStandalone && n.Founder && n.ID == 1}
-	if k.creation == byFormat && n.Founder {
-		flags.InitialVoters = k.initialVoters
+	quorum := NoInitialVoters
+	switch {
+	case !k.dynamic || !n.Founder || k.brokers[n]:
+	case k.creation == byStandalone && n.ID == 1:
+		quorum = Standalone
+	case k.creation == byFormat:
+		quorum = k.initialVoters
 	}
-	err := k.Format(p, flags)
+	err := k.Format(p, differential.ClusterID, quorum)
 	if err == nil && !p.Dead() {
 		k.formatted[n] = true
 	}

@@ -137,7 +137,7 @@ func (e *Program) returned(r *replica, o *operation, out Outcome) {
 	}
 	id := r.member.ID
 	switch {
-	case errors.Is(out.Err, replicated.ErrTooLarge):
+	case errors.Is(out.Err, replicated.ErrTooLarge) && len(o.Input) <= maxInput:
 		e.c.Failf("stuck", "the command %.200q has no result: %v", o.Input, out.Err)
 	case o.Method == QueryStale && errors.Is(out.Err, replicated.ErrBusy) && r.machine.db.position < o.follows && r.couldApply(out.Took):
 		e.c.Failf("stuck", "node %d has refused QueryStale, and its idle machine lacks a command that it has acknowledged: %v", id, out.Err)

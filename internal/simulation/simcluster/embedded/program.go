@@ -40,7 +40,7 @@ type Workload struct {
 	// orders that many quickly. If it is positive, the operator also submits single commands, so Next must keep
 	// returning some.
 	Flood int
-	// MayPad allows the clients to append any bytes to a command, in a run with large values.
+	// MayPad allows the clients to append any bytes to a command.
 	MayPad bool
 	// Invoke, if not nil, makes each call of the above.
 	Invoke func(call func())
@@ -77,7 +77,9 @@ type Program struct {
 	padding              []byte // added to each snapshot
 	// maxFetchBytes and maxSnapshotBytes limit the responses. 0 is the default.
 	maxFetchBytes, maxSnapshotBytes int32
-	traceCalls                      bool
+	// sizes draws the inputs beside the limits, which so change no other choice.
+	sizes      simcluster.Random
+	traceCalls bool
 }
 
 // attemptUnits limits a call of a node, and openUnits its start.
@@ -88,7 +90,8 @@ func (e *Program) Begin(c *simcluster.Cluster) []simcluster.Action {
 	e.Attach(c)
 	e.failOnce = simhost.NewFailOnce(1, c.Seed) // a machine has few stacks, so each run takes them all
 	r := e.random
-	e.LogBytes = simcluster.Pick[int64](r, tinySegment, 4<<10, 1<<20)
+	e.sizes = c.Source("sizes beside limits")
+	e.LogBytes = int64(c.DrawLimit(r, tinySegment, 4<<10, 1<<20))
 	if c.DamageTrial && r.OneIn(3) { // a log without a snapshot can lose the records that added the voters
 		e.LogBytes = 1 << 20
 	}
@@ -99,7 +102,7 @@ func (e *Program) Begin(c *simcluster.Cluster) []simcluster.Action {
 	e.traceCalls = r.OneIn(3)
 	e.Timeouts, e.openTimeout = simcluster.ScaledTimeouts(c.Unit), openUnits*c.Unit
 	if e.padding == nil && r.OneIn(3) {
-		e.maxFetchBytes, e.maxSnapshotBytes = 512, 256
+		e.maxFetchBytes, e.maxSnapshotBytes = int32(c.DrawLimit(e.sizes, 512)), int32(c.DrawLimit(e.sizes, 256))
 	}
 	if c.Hostile {
 		e.applyTime = simcluster.Pick(r, 0, c.Hardware.Flush, c.Unit/200)

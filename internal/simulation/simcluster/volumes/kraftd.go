@@ -48,11 +48,13 @@ func (k *kraftd) serve(n *simcluster.Node, p *simhost.Process) error {
 	}
 	k.driver.Configure(n, s)
 	if k.plan.script || k.creating && !k.plan.createsCluster() {
-		flags := controllers.Format{ClusterID: k.clusterID, Standalone: k.plan.standalone && n.ID == 1}
-		if !k.plan.standalone {
-			flags.InitialVoters = k.initialVoters
+		quorum := controllers.NoInitialVoters
+		if k.plan.standalone && n.ID == 1 {
+			quorum = controllers.Standalone
+		} else if !k.plan.standalone && !k.plan.static {
+			quorum = k.initialVoters
 		}
-		if err := k.driver.Format(p, flags); err != nil {
+		if err := k.driver.Format(p, k.clusterID, quorum); err != nil {
 			return err
 		}
 	}
@@ -128,6 +130,6 @@ func (k *kraftd) replaceDisk(n *simcluster.Node) {
 	if !k.plan.unformatted {
 		p := k.Start(n.Computer)
 		defer p.Kill()
-		k.Must(k.driver.Format(p, controllers.Format{ClusterID: k.clusterID}))
+		k.Must(k.driver.Format(p, k.clusterID, controllers.NoInitialVoters))
 	}
 }

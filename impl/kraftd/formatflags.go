@@ -1,10 +1,9 @@
-package main
+package kraftd
 
 import (
 	"cmp"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -12,8 +11,8 @@ import (
 
 	"github.com/quorate/quorate/impl/config"
 	"github.com/quorate/quorate/impl/format"
-	"github.com/quorate/quorate/impl/kraftd"
 	"github.com/quorate/quorate/internal/shared/cmdline"
+	"github.com/quorate/quorate/internal/shared/host"
 )
 
 // formatFlags are the flags of kraftd format.
@@ -23,7 +22,8 @@ type formatFlags struct {
 	features, credentials           []string
 }
 
-func newFormat() *cobra.Command {
+// FormatCommand returns the command kraftd format.
+func FormatCommand() *cobra.Command {
 	var f formatFlags
 	cmd := &cobra.Command{
 		Use: "format", Short: "Format a node's storage directories",
@@ -59,25 +59,32 @@ Nothing is written if a directory is in use, or belongs to another node or clust
 	return cmd
 }
 
-// loadConfig reads a node's configuration from a file or, without one, from the environment.
-func loadConfig(file string) (*config.Config, error) {
-	c, err := config.LoadWith(file, os.Environ(), nil)
+// LoadConfig reads the configuration of a command from a file or, without one, from the environment. h may be nil.
+func LoadConfig(h *host.Host, file string) (*config.Config, error) {
+	c, err := config.LoadOn(h, file, h.OrOS().Environ(), nil)
 	if errors.Is(err, config.ErrNoEnvironment) {
-		return nil, usagef("-config is required")
+		return nil, cmdline.Usagef("-config is required")
 	} else if err != nil {
-		return nil, usagef("%w", err)
+		return nil, cmdline.Usagef("%w", err)
 	}
 	return c, nil
 }
 
 func (f *formatFlags) run(cmd *cobra.Command) error {
+	h := host.FromContext(cmd.Context())
 	if f.file == "" && f.cluster == "" {
-		f.cluster = config.ClusterID(os.Environ())
+		f.cluster = config.ClusterID(h.OrOS().Environ())
+	}
+	// An empty value is probably a script's unset variable, and a cluster cannot take back a version that is too high.
+	for _, name := range []string{"release-version", "initial-controllers"} {
+		if flag := cmd.Flag(name); flag.Changed && flag.Value.String() == "" {
+			return cmdline.Usagef("-%s is empty", name)
+		}
 	}
 	if strings.TrimSpace(f.cluster) != f.cluster || strings.ContainsFunc(f.cluster, func(r rune) bool { return r < ' ' }) {
-		return usagef("-cluster-id %q has leading or trailing white space, or control characters", f.cluster)
+		return cmdline.Usagef("-cluster-id %q has leading or trailing white space, or control characters", f.cluster)
 	}
-	c, err := loadConfig(f.file)
+	c, err := LoadConfig(h, f.file)
 	if err != nil {
 		return err
 	}
@@ -87,14 +94,14 @@ func (f *formatFlags) run(cmd *cobra.Command) error {
 	}
 	o, err := f.options(c)
 	if err != nil {
-		return usagef("%w", err)
+		return cmdline.Usagef("%w", err)
 	}
-	return kraftd.Format(c, o, cmd.OutOrStdout(), warn)
+	return Format(c, o, cmd.OutOrStdout(), warn)
 }
 
 // options combines the flags with the configuration.
 func (f *formatFlags) options(c *config.Config) (format.Options, error) {
-	o, err := kraftd.FormatOptions(c, f.cluster, f.standalone)
+	o, err := FormatOptions(c, f.cluster, f.standalone)
 	if err != nil {
 		return o, err
 	}
