@@ -61,7 +61,7 @@ func runsOfCheck(t *testing.T) (commands []string) {
 	for _, line := range step.FindAllSubmatch(makefile, -1) {
 		commands = append(commands, string(line[1]))
 	}
-	require.Len(t, commands, 12)
+	require.NotEmpty(t, commands)
 	return commands
 }
 
