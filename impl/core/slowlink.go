@@ -18,6 +18,8 @@ func (r *Replica) responseArriving(in *Input) {
 		return
 	}
 	p.deadline = r.now + r.cfg.RequestTimeout
+	// After an EndQuorumEpoch, the timer is this follower's turn to stand. A response that the leader sent before it resigned
+	// must not postpone that.
 	if r.follows(p) && r.suspicion.sign != endedEpoch {
 		r.restartFetchTimer()
 	}

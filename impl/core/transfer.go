@@ -4,12 +4,12 @@ package core
 // resigns, and names it as the only preferred successor. The other voters are notified first, so that
 // they grant its pre-vote. Timers may fire at any time in the specification, so this adds no behaviour.
 
-// transfer is a leadership transfer in progress.
+// transfer is a request to hand over, from its arrival until the leader resigns or gives up. There is at most one.
 type transfer struct {
 	active   bool
-	client   ClientID
+	client   ClientID // gets the result
 	to       ReplicaID
-	deadline Ticks
+	deadline Ticks // bounds the time for which writes are held
 }
 
 // transferLeadership starts a transfer, or refuses it.
@@ -25,7 +25,8 @@ func (r *Replica) transferLeadership(in *Input) {
 		r.complete(in.Client, Result{Error: RequestTimedOut, Reason: "another transfer is in progress"})
 	default:
 		r.transfer = transfer{active: true, client: in.Client, to: in.Peer, deadline: r.now + r.cfg.RequestTimeout}
-		// The chosen voter must answer a new BeginQuorumEpoch, which shows that an EndQuorumEpoch will reach it too.
+		// The chosen voter must answer a new BeginQuorumEpoch, which shows that an EndQuorumEpoch will reach it too. Only
+		// its flag decides the transfer. The others are cleared too, so that each means the same: an answer since this request.
 		for i := range r.lead.voters {
 			r.lead.voters[i].answered = false
 		}

@@ -11,8 +11,11 @@ import (
 	"github.com/quorate/quorate/impl/node"
 )
 
-// What groups and the stream share: one attempt at some commands, the pauses between attempts, and the errors of commands. An
-// attempt that has no response, or one that leaves its outcome open, puts a command in doubt for good.
+// This file has the parts of sending that groups and the stream share: one attempt at some commands, the pauses between attempts,
+// and the errors of commands.
+//
+// Invariant: after an attempt without a response, or with one that leaves the outcome open, a command is in doubt for good. A later
+// refusal says nothing about that attempt, which may still reach the log, so every error of the command then has ErrUnknown.
 
 // Reasons in the errors of commands.
 const (

@@ -3,8 +3,11 @@ package replicated
 import "github.com/quorate/quorate/impl/node"
 
 // BatchMachine is a [DiskMachine] that applies several commands in one transaction. That helps if transactions are
-// costly and many commands are pending. Omit it if one command takes 50 ms or more, and a transaction much less: under
-// overload, the node would take the cost of such commands for that of the transaction, and admit too many.
+// costly and many commands are pending.
+//
+// Omit it if one command takes 50 ms or more, and an empty transaction much less. The node counts the time of a transaction with
+// one command as a fixed cost, which further commands do not add to. It would therefore underestimate such commands, and under
+// overload admit more of them than the machine can execute before their deadlines.
 type BatchMachine interface {
 	DiskMachine
 	// ApplyBatch is called instead of ApplyAt, which is never called and may panic, like Apply.
@@ -13,23 +16,13 @@ type BatchMachine interface {
 	ApplyBatch(indexes []int64, commands [][]byte) (results [][]byte, err error)
 }
 
-// ConcurrentMachine is a machine of any kind whose Query may run while it applies commands, for example on a snapshot of its
-// database. Slow queries then do not delay commands. A query must see all commands that have returned, and no part of another.
-//
-// Result, which stands for a command that is replayed, may run beside a query too. The other methods never do.
-// Commands continue while Snapshot or Sync waits for one, but new queries wait.
-type ConcurrentMachine interface {
-	StateMachine
-	// QueriesRunBesideApply only marks the machine, and is never called.
-	QueriesRunBesideApply()
-}
-
 // groupMachine implements [node.GroupApplier] for a BatchMachine.
 type groupMachine struct {
 	machine
 	user BatchMachine
 }
 
+// ApplyGroup executes the commands of consecutive committed batches in one call of ApplyBatch.
 func (m groupMachine) ApplyGroup(batches []node.Batch) error {
 	<-m.n.started
 	for _, b := range batches {

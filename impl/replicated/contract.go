@@ -22,8 +22,8 @@ import "io"
 // A panic in Apply, or an error from Restore, stops the node. A failed snapshot is retried.
 //
 // If a machine also implements [node.Digester], the running nodes compare their states, and so does the check of their
-// recordings. The digest of a DiskMachine must leave out its stored results.
-// For that, the nodes need the same [node.Config].TraceKey.
+// recordings, for which the nodes need the same [node.Config].TraceKey. The digest of a DiskMachine must leave out its
+// stored results.
 type StateMachine interface {
 	// Apply executes a committed command, on every node in the same order. It must be deterministic, and
 	// report an invalid command in its result. It may keep the slice.
@@ -35,4 +35,15 @@ type StateMachine interface {
 	Snapshot() (write func(io.Writer) error, err error)
 	// Restore replaces the whole state by a snapshot.
 	Restore(r io.Reader) error
+}
+
+// ConcurrentMachine is a machine of any kind whose Query may run while it applies commands, for example on a read transaction of its
+// database. Slow queries then do not delay commands. A query must see all commands that have returned, and no part of another.
+//
+// Result, which stands for a command that is replayed, may run beside a query too. The other methods never do: Snapshot and Sync
+// are deferred until the running queries have returned. Commands continue meanwhile, but new queries wait.
+type ConcurrentMachine interface {
+	StateMachine
+	// QueriesRunBesideApply only marks the machine, and is never called.
+	QueriesRunBesideApply()
 }

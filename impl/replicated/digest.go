@@ -2,41 +2,50 @@ package replicated
 
 import "time"
 
-// A digest gives way to queries, since waiting for a long one would make other calls fail. Constant queries can therefore
-// prevent all digests.
+// A digest is a hash of the machine's state at an offset, by which the nodes and the check of their recordings compare states. The
+// user's machine computes it, in a moment without queries. If a query is running, the node skips the digest: commands and new
+// queries would otherwise have to wait until that query returns, and could time out.
+//
+// Constant queries can therefore prevent all digests, and a diverged state would go unnoticed. This file logs a warning for that.
 
 const (
-	// digestsOverdue is the time without a digest that deserves a warning, which is repeated after warnAgainAfter.
+	// digestsOverdue is how long queries may prevent digests before the warning, which is repeated after warnAgainAfter.
 	digestsOverdue = 10 * time.Second
 	warnAgainAfter = time.Hour
 )
 
-// missedDigests belongs to the machine's goroutine.
+// missedDigests tracks a series of digests that queries have prevented. It belongs to the machine's goroutine.
 type missedDigests struct {
-	since  time.Time // zero unless queries have prevented the last digest
-	warned time.Time
+	since  time.Time // the start of the series, or zero without one
+	warned time.Time // the last warning
 }
 
 // StateDigest implements [node.Digester]. A negative size means that there is no digest for this offset.
 func (m machine) StateDigest() (hash uint64, size int64) {
-	if m.n.machine.OnDisk() && m.n.machine.Index() >= m.n.appliedTo { // it is ahead of the records that were applied
+	// While a DiskMachine replays the log, it already has later commands, so its state is not that of this offset.
+	if m.n.machine.OnDisk() && m.n.machine.Index() >= m.n.appliedTo {
 		return 0, -1
 	}
 	hash, size = m.n.machine.StateDigest()
-	switch missed := &m.n.missedDigests; {
-	case !m.DigestMetQueries():
+	m.n.noteDigest(m.DigestMetQueries())
+	return hash, size
+}
+
+// noteDigest ends or extends the series of missed digests, and warns if it has lasted too long.
+func (n *Node) noteDigest(isMissed bool) {
+	switch missed := &n.missedDigests; {
+	case !isMissed:
 		missed.since = time.Time{}
 	case missed.since.IsZero():
 		missed.since = time.Now()
 	case time.Since(missed.since) >= digestsOverdue && time.Since(missed.warned) >= warnAgainAfter:
 		missed.warned = time.Now()
-		m.n.log().Warn("constant queries prevent digests, so this node's state is not compared with the others'",
+		n.log().Warn("constant queries prevent digests, so this node's state is not compared with the others'",
 			"for", time.Since(missed.since).Round(time.Second))
 	}
-	return hash, size
 }
 
 func (m machine) StateDigestVersion() uint8 { return m.n.machine.StateDigestVersion() }
 
-// DigestMetQueries tells the underlying node that only queries have prevented the last digest.
+// DigestMetQueries reports whether only queries have prevented the last digest.
 func (m machine) DigestMetQueries() bool { return m.n.machine.DigestMetQueries() }

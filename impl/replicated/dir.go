@@ -41,7 +41,7 @@ type directory struct {
 	// isNew is set if meta.properties is missing. That file is written last, so the directory has never been part
 	// of a cluster.
 	isNew   bool
-	joining bool
+	joining bool // joiningFile exists, or is about to be written
 	meta    metaprops.Properties
 	// restoring is the source of a restore whose Open has not succeeded.
 	restoring source
@@ -79,12 +79,7 @@ func (c *Config) inspect(cfg *node.Config) (d directory, err error) {
 			return d, c.checkSource(cfg)
 		}
 	}
-	if err := cfg.CheckDisk(); errors.Is(err, node.ErrBackup) {
-		return d, fmt.Errorf("%s: %w. If a majority of the voters runs, Remove this node and Join with an empty Config.Dir. "+
-			"Otherwise name the backup in Config.Restore, with a new Config.Dir", c.Dir, node.ErrBackup)
-	} else if err != nil && recovery.Interrupted(*cfg) {
-		return d, fmt.Errorf("%s holds an interrupted restore: repeat it, or restore into a new directory", c.Dir)
-	} else if err != nil {
+	if err := c.checkDisk(cfg); err != nil {
 		return d, err
 	}
 	names, err := listDir(fsys, c.Dir)
@@ -121,6 +116,19 @@ func (c *Config) inspect(cfg *node.Config) (d directory, err error) {
 		return d, fmt.Errorf("%s holds no node: check that its volume is mounted, or set Config.Join, Config.Bootstrap or Config.Restore", c.Dir)
 	}
 	return d, nil
+}
+
+// checkDisk is [node.Config.CheckDisk], with the remedies that apply to an embedded node.
+func (c *Config) checkDisk(cfg *node.Config) error {
+	err := cfg.CheckDisk()
+	switch {
+	case errors.Is(err, node.ErrBackup):
+		return fmt.Errorf("%s: %w. If a majority of the voters runs, Remove this node and Join with an empty Config.Dir. "+
+			"Otherwise name the backup in Config.Restore, with a new Config.Dir", c.Dir, node.ErrBackup)
+	case err != nil && recovery.Interrupted(*cfg):
+		return fmt.Errorf("%s holds an interrupted restore: repeat it, or restore into a new directory", c.Dir)
+	}
+	return err
 }
 
 // checkSource validates Config.Restore.

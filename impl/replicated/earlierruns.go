@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/impl/replicated/internal/session"
 )
 
-// A run of a node has sessions of its own, for Apply and Submit. They keep the results of the last calls in every node's memory
+// A run of a node lasts from Open until it stops. It has sessions of its own, for Apply and Submit. They keep the results of the last calls in every node's memory
 // and snapshots, and only a later call of that run would release them. So the next run does that. It recognizes them by
 // their nonces, whose upper half stands for the node's directory, and whose lower half stands for the run.
 
@@ -22,8 +22,8 @@ func (n *Node) openOwnSession() (session.ID, error) {
 	return id, err
 }
 
-// releaseEarlierRuns commits a fence for each session of an earlier run that still has results. Nobody can ask for those any more.
-// Whatever fails here is left to the next run.
+// releaseEarlierRuns commits a fence for each session of an earlier run that still has results, which no caller can request any more.
+// A fence is a record that raises a session's floor, and executes nothing. If one fails, the next run repeats it.
 func (n *Node) releaseEarlierRuns(own session.ID) {
 	ctx := context.Background()
 	if n.node.WaitApplied(ctx, own.Offset) != nil {

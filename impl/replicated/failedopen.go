@@ -76,7 +76,7 @@ func (f *failedOpen) rollBack(ctx context.Context, waiting string) error {
 			return fmt.Errorf("%s: %w", waiting, ctx.Err())
 		}
 	}
-	if !f.isListed() {
+	if !f.isListed() { // no rollback is due, or another Open has done it
 		f.release(false)
 		return nil
 	}
@@ -114,7 +114,8 @@ func (f *failedOpen) isListed() bool {
 	return slices.Contains(failedOpens.all, f)
 }
 
-// hasMachineOf compares the machines. If their values cannot tell, it takes an equal directory for a repeated call.
+// hasMachineOf reports whether a configuration has the machine of this call. A machine that points to no memory equals every other
+// of its type, so the directory must then be the same too.
 func (f *failedOpen) hasMachineOf(cfg *Config) bool {
 	earlier := reflect.ValueOf(f.rollback.user)
 	return isCopy(earlier, reflect.ValueOf(cfg.Machine)) && (refersToState(earlier) || f.dir == cfg.Dir)

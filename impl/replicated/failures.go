@@ -45,7 +45,8 @@ func (f *failures) note(err error) {
 	}
 }
 
-// trouble describes a series that has lasted for some time, until the calls have paused for that time or for twice as long as before.
+// trouble describes a series that is at least as long as lasts, or returns "". A series counts as ended once no call has failed
+// for that time, or for twice the last pause if that is longer. For example, a client that calls every 10 s keeps it for 20 s.
 func (f *failures) trouble(kind string, lasts time.Duration) string {
 	s := f.series.Load()
 	if s == nil || s.count < leastFailures || s.last.Sub(s.first) < lasts {

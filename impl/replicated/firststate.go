@@ -20,6 +20,14 @@ import (
 // states, or on knowing what an empty state looks like. The founder admits no node before that record is committed.
 //
 // A state that does not fit into a record is logged only as being large. A founder whose machine has no snapshot logs nothing.
+//
+//	the record has       this node's machine has                  the node
+//	the same snapshot    that state                               continues
+//	another snapshot     any state, and it could not be founder   restores the founder's state
+//	another snapshot     no data that this would remove           restores the founder's state
+//	another snapshot     data, and Config.Bootstrap is set        keeps its data, and fails (errOwnFirstState)
+//	"large"              a large state                            continues, since it cannot compare them
+//	"large"              a small state                            fails (errLacksFirstState)
 
 // The two records are commands of a session that cannot exist, which releases up to 0.11 skip.
 var (
@@ -95,7 +103,7 @@ func (n *Node) ownFirstState() *savedState {
 	return n.rollback.firstState(n.machine)
 }
 
-// adoptFirstState precedes each batch, and acts on the first record of the log.
+// adoptFirstState is called before each batch, and acts on the first record of the log.
 func (n *Node) adoptFirstState(b node.Batch) error {
 	if n.beginning.hasRecords.Load() || len(b.Records) == 0 || bytes.Equal(b.Records[0].Value, n.cfg.NoOp) {
 		return nil
@@ -132,12 +140,17 @@ func (n *Node) useFirstRecord(record []byte) error {
 	if !n.machine.OnDisk() {
 		return n.keepOwnData(own.snapshot, founders)
 	}
+	return n.keepOwnDataOnDisk(own, founders)
+}
+
+// keepOwnDataOnDisk is keepOwnData for a DiskMachine, whose storage may be the only copy of its data.
+func (n *Node) keepOwnDataOnDisk(own *savedState, founders []byte) error {
 	if err := fs.WriteFile(n.waitingFS(), path.Join(n.cfg.Dir, ownDataFile), own.snapshot); err != nil {
 		return err
 	}
 	err := n.keepOwnData(own.snapshot, founders)
 	if err != nil && err != errOwnFirstState {
-		return err
+		return err // the machine may have either state, so the file stays for returnOwnData
 	}
 	return cmp.Or(n.dropOwnData(n.waitingFS()), err)
 }
@@ -174,6 +187,7 @@ func (n *Node) dropOwnData(fsys fs.FS) error {
 	return fsys.SyncDir(n.cfg.Dir)
 }
 
+// adopt replaces the machine's state by a snapshot.
 func (n *Node) adopt(snapshot []byte) error {
 	err := n.machine.Adopt(func(w io.Writer) error {
 		_, err := w.Write(snapshot)
@@ -192,7 +206,12 @@ func (n *Node) keepOwnData(own, founders []byte) error {
 		return err
 	}
 	adopted := captureFirst(n.machine)
-	if adopted.err != nil || len(own) < len(adopted.snapshot) || isPermutation(own, adopted.snapshot) {
+	switch {
+	case adopted.err != nil: // there is nothing to compare
+		return nil
+	case len(own) < len(adopted.snapshot): // the founder has more, so this machine counts as empty
+		return nil
+	case isPermutation(own, adopted.snapshot): // the same data
 		return nil
 	}
 	if err := n.adopt(own); err != nil {
@@ -206,7 +225,7 @@ func (n *Node) keepOwnData(own, founders []byte) error {
 	return n.adopt(founders)
 }
 
-// isPermutation compares two snapshots, which may list a map in any order.
+// isPermutation reports whether two snapshots have the same bytes in any order, since a snapshot may list a map in any order.
 func isPermutation(a, b []byte) bool {
 	var surplus [256]int
 	for _, c := range a {

@@ -12,8 +12,11 @@ const (
 	maxCallBytes    = 512 << 10
 )
 
-// forwarder batches a follower's small requests. A request only joins a call that has not been sent, which
-// linearizable reads depend on.
+// forwarder batches a follower's small requests. Each request joins the last call of a queue, and the pacer decides when the
+// first call leaves. For example, 100 queries that arrive while the pacer waits need one call to the leader.
+//
+// Invariant: a request only joins a call that has not been sent. Otherwise a query could get a read index from before it began,
+// and miss a write that had completed.
 type forwarder struct {
 	call  func(requests []message) (responses []message)
 	pacer pacer
@@ -29,6 +32,7 @@ type sharedCall struct {
 	done     chan struct{} // closed when the responses are set
 }
 
+// forwarded is one request of a sharedCall. Its response is kindUnknown until the leader has answered.
 type forwarded struct {
 	request, response message
 }
@@ -63,10 +67,12 @@ func (f *forwarder) add(q message) (*sharedCall, int) {
 // send makes the oldest call, without the requests whose callers have given up.
 func (f *forwarder) send() {
 	c := f.take()
-	requests, senders := make([]message, 0, len(c.requests)+1), make([]*forwarded, 0, len(c.requests))
+	requests := make([]message, 0, len(c.requests)+1) // kindCost is added
+	senders := make([]*forwarded, 0, len(c.requests))
 	for i := range c.requests {
 		if q := &c.requests[i]; !isClosed(q.request.abandoned) {
-			requests, senders = append(requests, q.request), append(senders, q)
+			requests = append(requests, q.request)
+			senders = append(senders, q)
 		}
 	}
 	if len(requests) > 0 {

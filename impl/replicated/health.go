@@ -14,6 +14,9 @@ import (
 // Results come from the leader's machine, so the cluster would wait for it. A machine is stalled if it has not
 // applied what was committed a fetch timeout ago. Its node then reports that, and hands the leadership to a voter
 // whose machine has.
+//
+// For example, the high watermark was 500 two seconds ago, and is 900 now. A machine at offset 600 is only behind. One at 400 is
+// stalled, and if its node leads, it hands over to the voter whose machine is furthest, provided that has reached 500.
 
 // healthChecks is how often per fetch timeout the machine is checked. Checks are counted and not timed, so that a
 // pause of the whole process is no stall.
@@ -45,14 +48,7 @@ func (n *Node) watch() {
 		case <-n.node.Done():
 			return
 		}
-		n.observeLeader() // a stalled machine is not notified
-		n.endExplainedFailures()
-		if i%checksPerTrip == 0 && n.window.Congested() {
-			go n.measureTrip()
-		}
-		if i == 0 {
-			n.releaseIdleResults(&idle)
-		}
+		n.maintain(i, &idle)
 		s := n.node.State()
 		due := committed[i]   // from a fetch timeout ago
 		n.local.noteRefill(s) // a later query may find records that are not committed
@@ -71,6 +67,18 @@ func (n *Node) watch() {
 			n.handOver(due)
 			nextHandOver = time.Now().Add(n.stallTimeout() / 4)
 		}
+	}
+}
+
+// maintain does the periodic work that is not about a stall. check counts from 0 in each fetch timeout.
+func (n *Node) maintain(check int, idle *idleResults) {
+	n.observeLeader() // a stalled machine is not notified
+	n.endExplainedFailures()
+	if check%checksPerTrip == 0 && n.window.Congested() {
+		go n.measureTrip()
+	}
+	if check == 0 {
+		n.releaseIdleResults(idle)
 	}
 }
 

@@ -8,14 +8,18 @@ import (
 )
 
 // Only a node's next command raises the floor of its own session. A node that writes no more, or never returns with its directory,
-// would thus leave the results of its last calls in every node's memory and snapshots. So an idle node raises the floor by a fence.
+// would thus leave the results of its last calls in every node's memory and snapshots. So an idle node commits a fence:
+// a record that raises the floor, and executes nothing.
+//
+// For example, the last call had number 7 and a result of 3 MiB. At two checks in a row, a fetch timeout apart, the floor for the
+// next command is 8. The node then commits a record with floor 8, and every machine drops that result.
 
 // maxIdleResults is the size of the results that an idle session keeps. Up to it, no record is spent on them.
 const maxIdleResults = 1 << 20
 
 // idleResults belongs to the goroutine of [Node.watch].
 type idleResults struct {
-	fences    [2]session.Header // those of the last check
+	fences    [2]session.Header // of the last check: for the session of Apply, and that of Submit
 	isFencing atomic.Bool
 }
 

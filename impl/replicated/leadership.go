@@ -7,7 +7,7 @@ import (
 	"github.com/quorate/quorate/impl/node"
 )
 
-// Whatever waits for a leader must stop waiting when that leader changes. So the node has a context for each leadership, and
+// A call to the leader, or a pause before the next one, must end when the leader changes. So the node has a context for each leadership, and
 // forgets its measurements of the leader with it.
 
 // currentLeadership returns a context that ends when the leader changes.

@@ -6,8 +6,15 @@ import (
 	"fmt"
 )
 
-// message is a request to the leader, or its response. A call between nodes has the cluster id and a list
-// of requests, and returns their responses in order.
+// This file has the format of the calls between nodes. A call is the cluster id and a list of requests, and returns their responses
+// in order. For example, a follower forwards two commands:
+//
+//	call      kindCluster  kindCommand     kindCommand        kindCost
+//	response               kindOK, result  kindRetry, reason  kindOK, leaderReport
+//
+// Nodes of the last release exchange these messages too, so a kind keeps its number and its body.
+
+// message is a request to the leader, or its response.
 type message struct {
 	kind kind
 	body []byte
@@ -29,7 +36,7 @@ const (
 	kindRemove                   // a change
 	kindTransfer                 // a change
 	kindProgress                 // for any node; the response is its progress, in JSON
-	kindCost                     // the response is a leaderReport, from after the others in the call
+	kindCost                     // the response is a leaderReport, taken after the other requests are served
 	kindTrip                     // kindRead in a call of its own; the response also has a commit's latency in nanoseconds
 	kindApplied                  // kindRead that waits for the leader's machine
 )
@@ -115,7 +122,9 @@ func encode(messages []message) []byte {
 	}
 	b := make([]byte, 0, size)
 	for _, m := range messages {
-		b = append(binary.AppendUvarint(append(b, byte(m.kind)), uint64(len(m.body))), m.body...)
+		b = append(b, byte(m.kind))
+		b = binary.AppendUvarint(b, uint64(len(m.body)))
+		b = append(b, m.body...)
 	}
 	return b
 }

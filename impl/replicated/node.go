@@ -104,16 +104,16 @@ type Node struct {
 	checkpoints       checkpoints
 	lacksResultsBelow atomic.Int64 // see resultsFromFile; 0 without it
 
-	// What tells this run's sessions from those of earlier runs (earlierruns.go).
+	// run distinguishes the sessions of this Open from those of earlier ones (earlierruns.go).
 	run           uint32
 	hasOwnSession atomic.Bool
 
-	formerIDs []string // the directory ids that repairs have replaced
-	source    source   // of a restore, until Open has succeeded
-	rollback  *rollback
-	beginning beginning
+	formerIDs []string  // the directory ids that repairs have replaced
+	source    source    // of a restore, until Open has succeeded
+	rollback  *rollback // returns a used machine to its first state
+	beginning beginning // gives all machines of the cluster the same first state
 
-	// What Status and errors report.
+	// The causes that Status and errors report.
 	stall        atomic.Pointer[string] // explains a stall of the machine, or is nil
 	whyNoSession atomic.Pointer[string] // the latest failure of an attempt to open a session, until that has ended
 	failedWrites failures

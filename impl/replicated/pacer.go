@@ -8,14 +8,22 @@ import (
 	"time"
 )
 
+// This file decides only when a follower's calls to the leader start. A later start lets more requests share a call.
+//
+// While few calls are in flight, the next starts at once. Further ones are spaced evenly: if they all left together, later requests
+// would wait until they return. For example, a call takes 120 ms. The first four start at once, and then one every 10 ms, so a
+// request waits at most 10 ms for its call.
+//
+// Invariant: only the last waiting call is delayed, since only that one can take further requests. Any other waits only while
+// maxCalls are in flight.
+
 const (
-	// A pacer starts calls at once while fewer than eagerCalls are in flight. Beyond that, it spaces them evenly, with
-	// spacedCalls in the time that one takes. If they left together, later requests would wait until they return.
+	// eagerCalls may be in flight before calls are spaced. spacedCalls then start in the time that one call takes.
 	eagerCalls, spacedCalls = 4, 12
 	maxCalls                = eagerCalls + spacedCalls
 	// maxCallTime bounds the samples of that time, which may include an election.
 	maxCallTime = time.Second
-	// A call with a crowd of requests that takes less than shortCall is limited by the CPU, not by distance or a disk.
+	// A call with at least crowd requests that takes less than shortCall is limited by the CPU, not by distance or a disk.
 	crowd     = 32
 	shortCall = 10 * time.Millisecond
 )
@@ -81,8 +89,9 @@ func (p *pacer) delay() time.Duration {
 	return 0
 }
 
-// hold delays the next call until the writers of a crowded one have their results, if calls are short. They often write
-// again at once, and would otherwise split into two crowds that each need their own flushes.
+// hold delays the next call until the many writers of the current one have their results, if calls are short. They often write
+// again at once, and would otherwise split into two groups that each need their own flushes. The delay ends with release, or
+// after the time of two calls.
 func (p *pacer) hold() (release func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

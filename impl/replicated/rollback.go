@@ -17,16 +17,30 @@ import (
 // due after a failed Open, and when a later node of this process replays a log on the same machine. That node cannot resume where
 // this one has ended, since the user may empty the machine between them.
 //
-// Nothing is saved for a DiskMachine, which resumes from its index, or for a machine that loads a snapshot before its first
-// command, as it will again.
+// For example, a counter begins at 0, and the log adds 5. The node is closed, and opened again with the same counter. Without
+// the rollback, the replay would leave 10.
+//
+//	the machine          its first input   the node
+//	is new               a command         saves the first state (leaveFirstState)
+//	is new               a snapshot        saves nothing more, since later nodes will load a snapshot too (noteLoad)
+//	has been used        any batch         restores the saved state, and stops if there is none (returnToFirst)
+//	has been used        a snapshot        loads it, which replaces the earlier state
+//	is a DiskMachine     any               does nothing, since the machine resumes from its index
+//
+// Invariant: a replay from the start of the log begins on the first state, or the node stops.
+//
+// Once the replica runs, the fields that are not atomic belong to the machine's goroutine.
 type rollback struct {
 	user StateMachine
-	// earlier is the first state, if the machine may hold what an earlier node has left. Otherwise captured is, once there is one.
-	// isSettled is set when the machine is about to leave that state. Once the replica runs, they belong to the machine's goroutine.
-	earlier, captured *savedState
-	isSettled         bool
-	first             atomic.Pointer[savedState]
-	// unusable is why the machine could not return to earlier, until it loads a snapshot.
+	// earlier is the first state of a used machine, as an earlier node has saved it (usedmachines.go). It is nil for a new machine.
+	earlier *savedState
+	// captured is the first state of a new machine, once this node has taken that snapshot.
+	captured *savedState
+	// isSettled is set once this node has nothing left to save or restore.
+	isSettled bool
+	// first is the state that a failed Open must restore. It is nil while the machine cannot have left that state.
+	first atomic.Pointer[savedState]
+	// unusable is the reason why a used machine could not return to earlier. It is cleared when the machine loads a snapshot.
 	unusable atomic.Pointer[error]
 }
 
@@ -43,15 +57,19 @@ func newRollback(user StateMachine) *rollback {
 	return &rollback{user: user}
 }
 
-// useCluster precedes the start. A node that has created its cluster imports the machine's present state.
+// useCluster looks up the first state of a used machine, before the node starts. A node that has created its cluster imports the
+// machine's present state instead.
 func (r *rollback) useCluster(id string, hasCreatedIt bool) {
 	if !r.isSettled {
 		r.earlier = firstStateOf(r.user, id, hasCreatedIt)
 	}
 }
 
-// hideEarlierState precedes all records, since a log without commands never calls the machine. If there is no first state to return
-// to, the machine answers no query until it has loaded a snapshot, and a batch or a linearizable query that comes first stops the node.
+// hideEarlierState restores the first state of a used machine when the node learns of a leader. It cannot wait for a batch: the log
+// may have none, and queries would then show the earlier node's state.
+//
+// A failure does not stop the node yet, since a snapshot may follow. Until then the machine answers no query, and a batch or a
+// linearizable query stops the node.
 func (r *rollback) hideEarlierState(machine *session.Machine) {
 	if r.isSettled || r.earlier == nil || r.unusable.Load() != nil {
 		return
@@ -82,7 +100,7 @@ func (r *rollback) capture(machine *session.Machine) {
 	}
 }
 
-// noteLoad precedes each load of a snapshot.
+// noteLoad records that the machine is about to load a snapshot, and so counts as used.
 func (r *rollback) noteLoad() {
 	if !r.isSettled && r.earlier == nil {
 		noteUsed(r.user, cmp.Or(r.captured, &savedState{err: errors.New("that node began with a snapshot of the cluster instead")}))
@@ -91,7 +109,7 @@ func (r *rollback) noteLoad() {
 	r.unusable.Store(nil)
 }
 
-// before precedes each batch. It returns a used machine to its first state, or saves that state before the first command.
+// before is called before each batch. It returns a used machine to its first state, or saves that state before the first command.
 func (r *rollback) before(b node.Batch, machine *session.Machine) error {
 	switch {
 	case r.isSettled:
@@ -103,7 +121,7 @@ func (r *rollback) before(b node.Batch, machine *session.Machine) error {
 	return nil
 }
 
-// leaveFirstState precedes the first change of the machine.
+// leaveFirstState saves the first state, for a failed Open and for later nodes, before the first change of the machine.
 func (r *rollback) leaveFirstState(machine *session.Machine) {
 	if !r.isSettled {
 		r.first.Store(r.firstState(machine))
@@ -118,16 +136,18 @@ func (r *rollback) firstState(machine *session.Machine) *savedState {
 	return cmp.Or(r.earlier, r.captured)
 }
 
-// captureFirst tries a few times. A machine without snapshots may still join, so it then gives up.
+// captureFirst takes a snapshot of the machine, in up to three attempts. It returns a failure as a value, since a machine without
+// snapshots may still join.
 func captureFirst(machine *session.Machine) *savedState {
 	var err error
 	for _, pause := range []time.Duration{0, 10 * time.Millisecond, 100 * time.Millisecond} {
 		time.Sleep(pause)
 		var state limitedBuffer
 		err = session.Recovering(func() error { return machine.WriteState(&state) })
-		if state.isTooLarge {
+		switch {
+		case state.isTooLarge:
 			return &savedState{err: errLargeFirstState}
-		} else if err == nil {
+		case err == nil:
 			return &savedState{snapshot: state.bytes}
 		}
 	}
@@ -146,7 +166,8 @@ type limitedBuffer struct {
 }
 
 func (s *limitedBuffer) Write(p []byte) (int, error) {
-	if s.isTooLarge = s.isTooLarge || len(s.bytes)+len(p) > maxFirstState; s.isTooLarge {
+	if s.isTooLarge || len(s.bytes)+len(p) > maxFirstState {
+		s.isTooLarge = true
 		return 0, errLargeFirstState
 	}
 	s.bytes = append(s.bytes, p...)

@@ -47,15 +47,24 @@ func (n *Node) onCall(ctx context.Context, call []byte) []byte {
 	ctx, cancel := context.WithTimeout(ctx, serveTimeout+replication)
 	defer cancel()
 	responses := n.serveAll(ctx, requests)
+	n.completeResponses(requests, responses)
+	return encode(responses)
+}
+
+// completeResponses adds the leader's report, which must cover the commands of the call, and so comes after they are served. It also
+// drops the results that do not fit. The follower repeats those commands, and their sessions still have the results.
+func (n *Node) completeResponses(requests, responses []message) {
 	size := 0
 	for i, r := range responses {
 		if requests[i].kind == kindCost {
-			responses[i] = leaderReport{int64(n.meter.Cost()), n.node.State().Applied, maxLongCall}.message()
-		} else if size += len(r.body); size > maxResponseBytes {
+			responses[i] = leaderReport{cost: int64(n.meter.Cost()), applied: n.node.State().Applied, maxCommands: maxLongCall}.message()
+			continue
+		}
+		size += len(r.body)
+		if size > maxResponseBytes {
 			responses[i] = failure(kindUnknown, "the results did not fit into one response")
 		}
 	}
-	return encode(responses)
 }
 
 // serveAll serves the requests of a call at the same time, except for kindCost. Its reads share one round, and its commands
@@ -157,7 +166,9 @@ func (n *Node) serve(ctx context.Context, q message) message {
 		offset, err = n.node.ReadIndex(ctx)
 	case kindTrip:
 		offset, err = n.node.ReadIndex(ctx)
-		return response(binary.AppendVarint(binary.AppendVarint(nil, offset), int64(n.node.Node().CommitLatency())), err)
+		body := binary.AppendVarint(nil, offset)
+		body = binary.AppendVarint(body, int64(n.node.Node().CommitLatency()))
+		return response(body, err)
 	case kindOpen:
 		const nonceSize = 8
 		if len(q.body) != nonceSize {
@@ -189,7 +200,7 @@ func (n *Node) appendResults(responses []message, records [][]byte, base int64) 
 	return responses
 }
 
-// commandResponse converts what the sessions know of a command that is in the log.
+// commandResponse converts the outcome of a command that is in the log.
 func commandResponse(h session.Header, result []byte, outcome session.Outcome) message {
 	switch outcome {
 	case session.Executed:
@@ -223,7 +234,7 @@ func response(body []byte, err error) message {
 	case op.Code == core.DuplicateVoter, op.Code == core.VoterNotFound:
 		// The voters have changed since serveChange read them, perhaps by an earlier attempt at the same change.
 		return failure(kindRetry, "%v", err)
-	case op.Code == core.None, op.Code == core.RequestTimedOut, op.Code == core.ThrottlingQuotaExceeded: // these pass
+	case op.Code == core.None, op.Code == core.RequestTimedOut, op.Code == core.ThrottlingQuotaExceeded: // these causes are temporary
 		return failure(kindRetry, "%v", err)
 	}
 	return failure(kindRefused, "%v", err)

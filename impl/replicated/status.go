@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/impl/metaprops"
 )
 
-// What a node reports about itself and the cluster. None of it waits for the state machine, so it works during a stall.
+// This file has a node's reports about itself and the cluster. None waits for the state machine, so they work during a stall.
 
 // Member is a voter.
 type Member struct {

@@ -9,15 +9,25 @@ import (
 	"weak"
 )
 
-// usedMachines has the first state of each machine in memory that a node of this process has changed. It keeps no machine alive.
+// A user may pass one machine to several calls of Open, and the later node must not replay its log on what the earlier one has left
+// (rollback.go). This file recognizes such a machine, and keeps its first state from one node to the next.
+//
+// For example, a counter begins at 0, and reaches 5 in cluster A. The user then creates cluster B with it, which imports the 5.
+// A later node of A must return the counter to 0 (first), and one of B to 5 (imported).
+//
+// Invariant: an entry keeps no machine alive, and is dropped with its machine. A process that opens many nodes would otherwise
+// hold all their states.
+
+// usedMachines has the first state of each machine in memory that a node of this process has changed.
 var usedMachines struct {
 	sync.Mutex
 	all []*usedMachine
 }
 
+// usedMachine is the entry of one machine.
 type usedMachine struct {
 	id    machineID
-	first *savedState
+	first *savedState // before any node changed the machine
 	// importedInto is the last cluster that was created with the used machine. Only its log begins with imported, which is nil
 	// while the machine still has that state.
 	importedInto string
@@ -38,12 +48,15 @@ func idOf(user StateMachine) machineID {
 	return id
 }
 
+// add records a value of the machine. It follows no pointer, since the memory behind one changes with the state.
 func (id *machineID) add(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Pointer, reflect.Map, reflect.Chan, reflect.Slice:
-		if p := (*byte)(v.UnsafePointer()); refersToState(v) && isGoMemory(p) {
+		switch p := (*byte)(v.UnsafePointer()); {
+		case !refersToState(v): // it is nil or has no size, so it distinguishes no machines
+		case isGoMemory(p):
 			id.memory = append(id.memory, weak.Make(p))
-		} else if refersToState(v) {
+		default:
 			id.fields += fmt.Sprintln(p)
 		}
 	case reflect.Interface:
@@ -95,7 +108,7 @@ func firstStateOf(user StateMachine, cluster string, isImport bool) *savedState 
 	return m.first
 }
 
-// noteUsed precedes the first change of a machine for which firstStateOf has returned nil.
+// noteUsed stores the state of a machine before its first change, if firstStateOf has returned nil.
 func noteUsed(user StateMachine, first *savedState) {
 	id := idOf(user)
 	usedMachines.Lock()
