@@ -8,7 +8,7 @@
 # Run the last command as soon as the cluster exists. A container keeps FORMAT when it restarts, so controllers that
 # all lack their volumes would create a second, empty cluster.
 #
-# The quorum is static, so a controller on a new volume votes at once. docs/containers.md has the steps to replace one.
+# The quorum is static, so a controller on a new volume exits. docs/containers.md has the steps to replace one.
 name: kraftd
 
 x-cluster: &cluster

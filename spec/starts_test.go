@@ -56,14 +56,14 @@ func TestStartsShowLackOfProgress(t *testing.T) {
 	}
 }
 
-// Each exemption has a model that the manual lists, and that fails only because it withdraws the exemption.
+// Each exemption has a model that the catalogue lists, and that fails only because it withdraws the exemption.
 func TestExemptions(t *testing.T) {
-	manual, err := os.ReadFile("../docs/specification.md")
+	manual, err := os.ReadFile("audit/README.md")
 	require.NoError(t, err)
 	for _, e := range kraft.Exemptions {
 		listed, ok := models.ModelNamed("exempt-" + string(e))
 		require.True(t, ok, e)
-		assert.True(t, strings.Contains(string(manual), "`"+listed.Name+"`"), "the manual lacks %s", listed.Name)
+		assert.True(t, strings.Contains(string(manual), "`"+listed.Name+"`"), "the catalogue lacks %s", listed.Name)
 		for unexcused, violations := range map[kraft.Exemption]int{e: 1, "": 0} {
 			m := *listed
 			m.Unexcused = unexcused

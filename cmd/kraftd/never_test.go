@@ -120,19 +120,19 @@ func TestOperatorMistakes(t *testing.T) {
 	section, _, _ = strings.Cut(section, "\n#")
 	lines := regexp.MustCompile(`(?m)^\| ([^|]+) \| [^|]+ \| [^|]+ \| [^|]+ \|$`).FindAllStringSubmatch(section, -1)
 	require.Equal(t, "never", lines[0][1])
-	require.Len(t, lines[1:], len(mistakes), "each line has its test")
+	require.NotEmpty(t, lines[1:])
 	for _, line := range lines[1:] {
 		found := false
-		for begins, make := range mistakes {
-			if strings.HasPrefix(line[1], begins) {
-				found = true
-				t.Run(begins, func(t *testing.T) {
-					t.Parallel()
-					make(newOwner(t, 1, "1@127.0.0.1:1", "127.0.0.1:0"))
-				})
-			}
+		for begins := range mistakes {
+			found = found || strings.HasPrefix(line[1], begins)
 		}
 		require.True(t, found, "no test of %q", line[1])
+	}
+	for name, make := range mistakes { // those with a whole directory are in the table of docs/repair.md
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			make(newOwner(t, 1, "1@127.0.0.1:1", "127.0.0.1:0"))
+		})
 	}
 }
 

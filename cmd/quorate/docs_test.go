@@ -45,7 +45,10 @@ func TestCommandsOfTheManual(t *testing.T) {
 	for _, name := range []string{"README.md", "CONTRIBUTING.md", "docs", "kafka", "traces"} {
 		require.NoError(t, os.Symlink(filepath.Join(root, name), name))
 	}
-	pages := []string{filepath.Join(root, "spec/kafkasql/README.md")}
+	var pages []string
+	for _, dir := range []string{"spec/kafkasql", "spec/audit", "spec/designs", "internal/conformance", "internal/doctor", "internal/kafkatest", "internal/proof"} {
+		pages = append(pages, filepath.Join(root, dir, "README.md"))
+	}
 	for _, glob := range []string{"*.md", "*/*.md", "*/*/*.md"} {
 		found, err := filepath.Glob(glob)
 		require.NoError(t, err)

@@ -17,7 +17,7 @@ import (
 	"github.com/quorate/quorate/impl/replicated"
 )
 
-// The first functions are those of "If you come from hashicorp/raft" in docs/embedding.md.
+// The first functions are the examples for "If you come from hashicorp/raft" in docs/embedding.md.
 
 // nodeID derives a node's ID from its name.
 func nodeID(name string) int {
@@ -32,7 +32,8 @@ func useOwnTLS(cfg *replicated.Config, own *tls.Config) {
 	cfg.Dial = (&tls.Dialer{Config: own}).DialContext
 }
 
-// keptOpen is the nodes' part of a shared port, such as a listener of cmux.
+// keptOpen is the nodes' part of a shared port, such as a listener of cmux. A stopped node's pending Accept takes one more
+// connection and closes it, and the peer then connects again. Config.Dial must send whatever the multiplexer selects by.
 type keptOpen struct{ net.Listener }
 
 func (keptOpen) Close() error { return nil }
@@ -44,7 +45,8 @@ func useSharedPort(cfg *replicated.Config, part net.Listener) {
 	}
 }
 
-// watchVoters reports the voters, and whether each answers, whenever that changes.
+// watchVoters reports the voters, and whether each answers, whenever that changes. A voter that does not answer may only be cut off
+// from this node. One whose machine hangs still answers, with a Trouble.
 func watchVoters(ctx context.Context, n *replicated.Node, report func(isUp map[int]bool)) error {
 	var last map[int]bool
 	for range time.Tick(time.Second) {

@@ -167,7 +167,7 @@ func TestSimulationFindsBugs(t *testing.T) {
 func TestDocument(t *testing.T) {
 	text, err := os.ReadFile("../../docs/embedding.md")
 	require.NoError(t, err)
-	source := append(must(os.ReadFile("example_test.go")), must(os.ReadFile("porting_test.go"))...)
+	source := must(os.ReadFile("example_test.go"))
 	checked := 0
 	for _, block := range strings.Split(string(text), "```go\n")[1:] {
 		if code, _, _ := strings.Cut(block, "```"); strings.Contains(code, "\n}\n") {
@@ -175,7 +175,7 @@ func TestDocument(t *testing.T) {
 			checked++
 		}
 	}
-	require.Equal(t, 5, checked)
+	require.Equal(t, 2, checked)
 }
 
 // remapping locks like bbolt while its file grows: a command waits until all views are released.

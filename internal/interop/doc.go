@@ -3,5 +3,5 @@
 // Kafka topic.
 //
 // The package contains only tests with the build tag interop, which `make interop` runs. They need Java, and Maven
-// to fetch Kafka's jars; see docs/interop.md. Start with quorum_test.go.
+// to fetch Kafka's jars; see internal/interop/README.md. Start with quorum_test.go.
 package interop

@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/internal/kafkatest/kafkajars"
 )
 
-// versionVar is the environment variable that selects the release; see docs/interop.md.
+// versionVar is the environment variable that selects the release; see internal/interop/README.md.
 const versionVar = "QUORATE_KAFKA_VERSION"
 
 // fetchTimeout limits Maven's first download.

@@ -73,7 +73,7 @@ func TestRegistry(t *testing.T) {
 	require.Equal(t, first.Offset, broker.offset(t, "earliest"))
 	b.process.Kill()
 
-	// Kill Kafka too, after it has persisted the log start offset (docs/interop.md). The leader then has a new
+	// Kill Kafka too, after it has persisted the log start offset (internal/interop/README.md). The leader then has a new
 	// epoch, against which earlier images are validated.
 	eventually(t, "Kafka has written where the topic begins", func() bool {
 		written, _ := os.ReadFile(filepath.Join(broker.dir, "log-start-offset-checkpoint"))

@@ -93,8 +93,13 @@ func TestPrintedCommandsOfTheManual(t *testing.T) {
 	require.NoError(t, err)
 	testFlags, err := exec.Command("grep", "-rhE", `flag\.[A-Z]\w+\(`, "--include=*_test.go", "--exclude-dir=out", ".").Output()
 	require.NoError(t, err)
+	for _, dir := range []string{"bench", "traces", "traces/metadatalog", "spec/audit", "packaging"} {
+		pages = append(pages, dir+"/README.md")
+	}
+	internal, err := filepath.Glob("internal/*/README.md")
+	require.NoError(t, err)
 	parsed := 0
-	for _, page := range append(pages, "CONTRIBUTING.md", "bench/README.md", "traces/README.md", "internal/interop/README.md") {
+	for _, page := range slices.Concat(pages, internal, []string{"CONTRIBUTING.md"}) {
 		text, err := os.ReadFile(page)
 		require.NoError(t, err)
 		for _, m := range otherCommand.FindAllStringSubmatch(string(text), -1) {

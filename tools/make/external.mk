@@ -2,7 +2,7 @@
 
 .PHONY: interop kafka deploy clients tla mpi distributed
 
-# Maven downloads Kafka's jars into a cache (docs/interop.md). Missing dependencies are reported.
+# Maven downloads Kafka's jars into a cache (internal/interop/README.md). Missing dependencies are reported.
 interop: ## Test files and nodes against Apache Kafka (needs Java and Maven)
 	go vet -tags interop ./internal/interop
 	go test -tags interop -count=1 -timeout 25m -v ./internal/interop

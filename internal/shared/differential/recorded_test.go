@@ -59,7 +59,7 @@ func start(t *testing.T, id int, addrs []string, p Profile, settings map[string]
 }
 
 // TestRecorded compares kraftd with the recorded outcomes of Kafka 4.4.0 in the same episodes. After changing the
-// generator, record the episodes again as docs/interop.md describes.
+// generator, record the episodes again as internal/interop/README.md describes.
 func TestRecorded(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow with the race detector")
