@@ -68,7 +68,7 @@ func compare(file string, current *api) error {
 	for _, line := range broken {
 		fmt.Println(line)
 	}
-	fmt.Printf("api: %d of the %d documented features of the last release are broken\n", len(broken), len(released))
+	fmt.Printf("api: %d of the %d documented features in %s are broken\n", len(broken), len(released), file)
 	if len(broken) > 0 {
 		return fmt.Errorf("restore them; or, if users gain, add the step to docs/upgrade.md and remove their lines from %s", file)
 	}

@@ -24,10 +24,11 @@ systems: bin/tools/vet ## Run go vet for the other supported operating systems
 	@for s in freebsd openbsd netbsd; do echo $$s; GOOS=$$s GOARCH=amd64 bin/tools/vet ./cmd/... ./impl/kraftd ./impl/lock ./impl/node/... || exit 1; done
 	GOOS=windows GOARCH=amd64 bin/tools/vet ./cmd/quorate
 
-api: ## Check that the Go names in the manual of the last release still work
+api: ## Check that the Go names in the manuals of the last release and of this version still work
 	GOWORK=off go -C tools test ./api
 	GOWORK=off go -C tools build -o ../bin/tools/ ./api
 	bin/tools/api tools/api/released.txt
+	bin/tools/api tools/api/current.txt
 
 bin/tools/%: tools/go.mod tools/go.sum
 	GOWORK=off go -C tools build -o ../bin/tools/ tool
