@@ -19,7 +19,7 @@ import (
 // number of lines.
 func TestCommandsOfTheDocuments(t *testing.T) {
 	t.Chdir("../..")
-	for _, file := range []string{"README.md", "docs/tutorial.md", "docs/change-the-protocol.md", "docs/low-level-api.md", "docs/doctor.md", "docs/check-a-run.md"} {
+	for _, file := range []string{"README.md", "docs/tutorial.md", "docs/change-the-protocol.md", "docs/low-level-api.md", "docs/doctor.md", "docs/check-a-run.md", "docs/test-kafka.md"} {
 		text, err := os.ReadFile(file)
 		require.NoError(t, err)
 		blocks := strings.Split(string(text), "```console\n")[1:]

@@ -23,7 +23,7 @@ at any time. They may be compressed, rotated and in any order. Directories and z
 archives are searched for logs, and "-" is standard input.
 
 ` + "`quorate trace check -kafka-log`" + ` checks that the controllers followed the protocol. It
-needs logs at TRACE (docs/check-a-run.md).
+needs logs at TRACE (docs/test-kafka.md).
 
 Exit codes: 0 a timeline was printed, 2 an unreadable file, or no line about a quorum.`,
 		Example: `  quorate kafka-log server-1.log server-2.log server-3.log

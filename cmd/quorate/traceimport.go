@@ -37,7 +37,7 @@ ordered by date. gzip, bzip2 and zstd files are decompressed.
 The output directory gets node-N.ndjson.zst for each node, and a run.json that lists the
 data that the logs lack. ` + "`quorate trace check DIR`" + ` validates it. Each event's step
 is its line number in the log. To validate logs directly, with log lines in a rejection:
-` + "`quorate trace check -kafka-log FILE...`" + `. See docs/check-a-run.md for the logger settings.
+` + "`quorate trace check -kafka-log FILE...`" + `. See docs/test-kafka.md for the logger settings.
 
 Exit codes: 0 read, 2 a line that cannot be read.`,
 		Example: "  quorate trace import kafka-log -o out/kafka raft-1.log raft-2.log raft-3.log",

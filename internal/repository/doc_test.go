@@ -1,4 +1,4 @@
-// Package repository has no code. Its tests check the repository as a whole: the import rules of docs/architecture.md,
+// Package repository has no code. Its tests check the repository as a whole: the import rules of CONTRIBUTING.md,
 // the manual's links and commands, the packaging, and programs that were written for earlier releases.
 package repository
 

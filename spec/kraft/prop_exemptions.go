@@ -3,7 +3,7 @@ package kraft
 import "github.com/quorate/quorate/checker/contract"
 
 // Exemption names states that a property excuses. Each has a model that withdraws it ([Model.Unexcused]) and is expected
-// to fail, so its counterexample shows what the protocol does not promise. docs/specification.md lists them.
+// to fail, so its counterexample shows what the protocol does not promise. spec/audit/README.md lists them.
 type Exemption string
 
 // The exemptions. Settles has one condition, live.CanWin, and one exemption, ExemptFormerVoters. Its other five are the

@@ -33,7 +33,7 @@ type position struct {
 func (d *decisions) begin(c *simcluster.Cluster) {
 	d.c, d.applying = c, map[any]*position{}
 	d.history.SessionTimeout, d.history.Calm = sessionTimeout, c.Duration
-	d.history.Grace = c.Unit*3/2 + 2*fetchLimit - sessionTimeout/3 // see "Broker failure" in docs/brokers.md
+	d.history.Grace = c.Unit*3/2 + 2*fetchLimit - sessionTimeout/3 // see impl/brokers/README.md
 	observe.OnApply = func(host any, batches []byte) { c.Locked(func() { d.apply(host, batches) }) }
 }
 

@@ -19,7 +19,7 @@ const (
 	sessionTimeout = 9 * time.Second
 )
 
-// checkSession checks "Broker failure" and "A busy controller" of docs/brokers.md. Faults of a majority may rightly get
+// checkSession checks the rules for sessions in impl/brokers/README.md. Faults of a majority may rightly get
 // any broker fenced, so it runs after they have ended.
 func (k *Program) checkSession() {
 	c := k.c
