@@ -149,7 +149,7 @@ func compareVerdicts(t *testing.T, lab *kafkatest.Lab, seed int) string {
 }
 
 // endsAtUnflushedCommit reports whether the only log of a run ends with the commit that its node has lost in a power failure. An
-// idle voter's log ends in the same way, so the importer must accept it (docs/check-a-run.md).
+// idle voter's log ends in the same way, so the importer must accept it (docs/test-kafka.md).
 func endsAtUnflushedCommit(log *kafkalog.Log, findings []kafkatest.Finding) bool {
 	logs := slices.Collect(maps.Values(log.Events))
 	if len(logs) != 1 || len(logs[0]) == 0 {
