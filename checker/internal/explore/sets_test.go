@@ -183,6 +183,40 @@ func TestSetsCheckEachProcessAndEachPair(t *testing.T) {
 	}
 }
 
+func TestSetsCheckAProcessWithEachGhost(t *testing.T) {
+	s := newCounters(2, 0)
+	s.peers = 1
+	// A has this state from the beginning, when the ghost is still 0.
+	s.one = func(p *counter, sent uint8) bool { return *p == counter{} && sent == 1 }
+	r, err := Run(Interned(s), Options{SkipValidation: true})
+	require.NoError(t, err)
+	assert.True(t, r.Caught())
+}
+
+// returningCounters lets A leave the key of its initial state, and return to it with a count.
+type returningCounters struct{ *counters }
+
+func (returningCounters) Local(p *counter, _ contract.Budget, out *contract.Steps[counter, greeting]) {
+	if p.Name == 0 && p.Count == 0 {
+		step := out.Add()
+		step.Next, step.Observe = counter{Count: uint16(p.Sent), Sent: 1 - p.Sent}, true
+	}
+}
+
+func TestSetsCheckALaterVisitOfAKey(t *testing.T) {
+	s := newCounters(2, 0)
+	s.outline = func(p *counter, of contract.Sight) counter {
+		if of == contract.SightChecked {
+			return *p
+		}
+		return withoutCount(p, of)
+	}
+	s.one = func(p *counter, _ uint8) bool { return p.Count == 1 }
+	r, err := Run(Interned(returningCounters{s}), Options{SkipValidation: true})
+	require.NoError(t, err)
+	assert.True(t, r.Caught())
+}
+
 func TestSetsRefuseAnOutlineThatHidesAViolation(t *testing.T) {
 	observeAll := func(_ *counter, step *contract.Step[counter, greeting]) { step.Observe = true }
 	for name, mistake := range map[string]func(*counters){

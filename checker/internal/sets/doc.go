@@ -41,17 +41,20 @@
 //
 // # Files
 //
-// Begin with system.go, which has the input, and search.go, which has the visits. Then read:
+// Begin with system.go, which has the input, and search.go, which has the visits. Each part of a [Search] has one job:
 //
-//	levels.go, keys.go    how a state is divided
-//	ops.go, fire.go       how steps become chains of ops, and how those are applied to sets
-//	saturate.go           steps 1 and 3
-//	invariants.go         step 2, with stuck.go
-//	path.go               counterexamples
-//	symmetry.go           one set for the keys that differ by a renaming
-//	layout.go, queue.go   the order of the levels and of the visits, which decide only the speed
-//	memory.go             collections, and the limit on memory
-//	sample.go             access to single states, for the caller's tests
+//	space       levels.go                         how a state is divided into a tuple
+//	outliner    outlines.go                       one state for all that look the same
+//	keyTable    keys.go, queue.go                 the keys, and the order of their visits, which decides only the speed
+//	translator  ops.go                            how steps become chains of ops
+//	stepper     fire.go, saturate.go, stuck.go    how those are applied to sets: steps 1 and 3
+//	inspector   invariants.go, projection.go      step 2
+//	tracer      path.go                           counterexamples
+//	renamer     symmetry.go                       one set for the keys that differ by a renaming
+//	roundEnds   rounds.go                         the first states of later rounds, for a System of one round
+//	layout      layout.go                         the order of the levels, which decides only the speed
+//
+// memory.go has the collections and the limit on memory, and sample.go gives the caller's tests access to single states.
 //
 // Package mdd has the diagrams. Saturation is from Ciardo, Lüttgen and Siminiceanu (TACAS 2001), and learning the transitions
 // on demand from LTSmin.

@@ -3,8 +3,43 @@ package sets
 import (
 	"errors"
 
+	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/mdd"
 )
+
+// stepper takes steps from whole sets.
+type stepper struct {
+	info       *contract.Info
+	space      *space
+	translator *translator
+	forest     *mdd.Forest
+	found      *Found
+	labels     numbering[label]
+
+	closureCache, stepCache, imageCache, exitCache *mdd.Cache
+	// rareCache serves the operations that a search spends little time in.
+	rareCache *mdd.Cache
+
+	// Scratch space.
+	firing    firing
+	nextEdges []mdd.Edge
+}
+
+// These tags tell the entries of rareCache apart.
+const (
+	tagIdle = iota + 1
+	tagQuietImage
+)
+
+func newStepper(t *translator, forest *mdd.Forest) *stepper {
+	st := &stepper{
+		info: t.info, space: t.space, translator: t, forest: forest, found: t.found,
+		closureCache: forest.NewCache(), stepCache: forest.NewCache(), imageCache: forest.NewCache(), exitCache: forest.NewCache(),
+		rareCache: forest.NewCache(),
+	}
+	st.labels.number(label{})
+	return st
+}
 
 // firing follows steps, op by op, from one edge of the level top. An op at that level changes the edge's value, and one at a
 // lower level its child. An op at a higher level ends the attempt, which is repeated when that level is fired.
@@ -39,13 +74,13 @@ const maxTrail = 80
 // fire returns the results of the steps of a phase that begin with an edge of level k, and have that level as their highest.
 // The edge's child must have been fired in the same phase, since that is how this level learns of its steps. The list is
 // valid until the next call.
-func (s *Search) fire(k int, from mdd.Edge, p phase) []result {
-	f, l := &s.firing, s.levels[k]
+func (st *stepper) fire(k int, from mdd.Edge, p phase) []result {
+	f, l := &st.firing, st.space.levels[k]
 	f.top, f.results, f.visit = k, f.results[:0], nil
 	for i := 0; i < len(l.firsts[p]); i++ { // the list may grow
 		first := l.firsts[p][i]
-		if isBlocked := first.part.conn != 0 && first.part.top == k && s.isBusy(l.bags[from.Value()], first.part.conn); !isBlocked {
-			s.begin(first, from)
+		if isBlocked := first.part.conn != 0 && first.part.top == k && st.space.isBusy(l.bags[from.Value()], first.part.conn); !isBlocked {
+			st.begin(first, from)
 		}
 	}
 	return f.results
@@ -53,40 +88,31 @@ func (s *Search) fire(k int, from mdd.Edge, p phase) []result {
 
 // fireWhole calls visit for the result of each step of a phase that begins at level k of a whole diagram. It serves the rare
 // work that needs trails.
-func (s *Search) fireWhole(set mdd.Node, k int, p phase, visit func(result)) {
-	s.firing.top, s.firing.visit = anyTop, visit
-	s.begin(s.startOp(k, p, part{top: anyTop}), mdd.NewEdge(0, set))
+func (st *stepper) fireWhole(set mdd.Node, k int, p phase, visit func(result)) {
+	st.firing.top, st.firing.visit = anyTop, visit
+	st.begin(st.translator.startOp(k, p, part{top: anyTop}), mdd.NewEdge(0, set))
 }
 
-// listFirst records that steps which begin with an op may have level k as their highest.
-func (s *Search) listFirst(o *op, k int) {
-	if o.listedAt&(1<<k) == 0 {
-		o.listedAt |= 1 << k
-		firsts := &s.levels[k].firsts[o.phase()]
-		*firsts = append(*firsts, o)
-	}
-}
-
-func (s *Search) begin(first *op, from mdd.Edge) {
-	f := &s.firing
+func (st *stepper) begin(first *op, from mdd.Edge) {
+	f := &st.firing
 	f.first, f.todo, f.trail = first, f.todo[:0], f.trail[:0]
-	s.apply(first, from)
+	st.apply(first, from)
 }
 
 // apply continues a step with each move of an op.
-func (s *Search) apply(o *op, at mdd.Edge) {
-	switch top := s.firing.top; {
+func (st *stepper) apply(o *op, at mdd.Edge) {
+	switch top := st.firing.top; {
 	case o.level < top:
-		s.listFirst(s.firing.first, o.level)
+		st.translator.listFirst(st.firing.first, o.level)
 	case o.level == top:
-		for _, m := range s.movesOf(o, at.Value()) {
-			s.proceed(passed{o, m.effect, at.Child()}, mdd.NewEdge(m.next, at.Child()))
+		for _, m := range st.translator.movesOf(o, at.Value()) {
+			st.proceed(passed{o, m.effect, at.Child()}, mdd.NewEdge(m.next, at.Child()))
 		}
-	case o.changesNothing(s.levels[o.level]):
-		s.applyNext(at)
+	case o.changesNothing(st.space.levels[o.level]):
+		st.applyNext(at)
 	default:
-		for _, image := range s.forest.Edges(s.images(at.Child(), top+1, o)) {
-			s.proceed(passed{o, image.Value(), at.Child()}, mdd.NewEdge(at.Value(), image.Child()))
+		for _, image := range st.forest.Edges(st.images(at.Child(), top+1, o)) {
+			st.proceed(passed{o, image.Value(), at.Child()}, mdd.NewEdge(at.Value(), image.Child()))
 		}
 	}
 }
@@ -97,8 +123,8 @@ func (o *op) changesNothing(l *level) bool {
 }
 
 // proceed continues a step after a move. It leaves the stacks as it has found them.
-func (s *Search) proceed(p passed, at mdd.Edge) {
-	f := &s.firing
+func (st *stepper) proceed(p passed, at mdd.Edge) {
+	f := &st.firing
 	if len(f.trail) == maxTrail {
 		panic(errors.New("checker: one step leads to an exchange of immediate messages that does not end"))
 	}
@@ -106,46 +132,46 @@ func (s *Search) proceed(p passed, at mdd.Edge) {
 	if p.effect == stopped {
 		f.visit(result{edge: at})
 	} else {
-		then, depth := &s.effects.values[p.effect].then, len(f.todo)
+		then, depth := &st.translator.effects.values[p.effect].then, len(f.todo)
 		for i := len(then) - 1; i >= 0; i-- {
 			if then[i] != nil {
 				f.todo = append(f.todo, then[i])
 			}
 		}
-		s.applyNext(at)
+		st.applyNext(at)
 		f.todo = f.todo[:depth]
 	}
 	f.trail = f.trail[:len(f.trail)-1]
 }
 
 // applyNext continues a step with the next op that it needs, or completes it.
-func (s *Search) applyNext(at mdd.Edge) {
-	f := &s.firing
+func (st *stepper) applyNext(at mdd.Edge) {
+	f := &st.firing
 	if len(f.todo) == 0 {
-		s.complete(at)
+		st.complete(at)
 		return
 	}
 	o := f.todo[len(f.todo)-1]
 	f.todo = f.todo[:len(f.todo)-1]
 	if o.mayBeLost {
-		s.applyNext(at)
+		st.applyNext(at)
 	}
-	s.apply(o, at)
+	st.apply(o, at)
 	f.todo = append(f.todo, o)
 }
 
 // complete ends a step. Only now do its actions and goals count, since any op could have disabled it.
-func (s *Search) complete(at mdd.Edge) {
-	f := &s.firing
+func (st *stepper) complete(at mdd.Edge) {
+	f := &st.firing
 	r, readsTop := result{edge: at}, false
 	for _, p := range f.trail {
-		e := &s.effects.values[p.effect]
+		e := &st.translator.effects.values[p.effect]
 		if e.news != 0 {
-			n := &s.news.values[e.news-1]
-			s.found.Taken[n.action], s.found.Reached = true, s.found.Reached.Or(n.reached)
+			n := &st.translator.news.values[e.news-1]
+			st.found.Taken[n.action], st.found.Reached = true, st.found.Reached.Or(n.reached)
 		}
 		if e.change != 0 {
-			r.label = s.labels.number(label{r.label, e.change})
+			r.label = st.labels.number(label{r.label, e.change})
 		}
 		readsTop = readsTop || p.op.level == f.top
 	}
@@ -160,55 +186,55 @@ func (s *Search) complete(at mdd.Edge) {
 
 // images applies an op to a node of level k, which is the op's level or a higher one. It returns a list with an edge from
 // each effect to the set that results.
-func (s *Search) images(n mdd.Node, k int, o *op) mdd.Node {
-	if list, ok := s.imageCache.Get(n, o.id); ok {
+func (st *stepper) images(n mdd.Node, k int, o *op) mdd.Node {
+	if list, ok := st.imageCache.Get(n, o.id); ok {
 		return list
 	}
-	byEffect := &s.levels[k].groups
+	byEffect := &st.space.levels[k].groups
 	byEffect.Reset()
-	for _, e := range s.forest.Edges(n) {
+	for _, e := range st.forest.Edges(n) {
 		if k == o.level {
-			for _, m := range s.movesOf(o, e.Value()) {
+			for _, m := range st.translator.movesOf(o, e.Value()) {
 				byEffect.Add(m.effect, mdd.NewEdge(m.next, e.Child()))
 			}
 			continue
 		}
-		for _, image := range s.forest.Edges(s.images(e.Child(), k+1, o)) {
+		for _, image := range st.forest.Edges(st.images(e.Child(), k+1, o)) {
 			byEffect.Add(image.Value(), mdd.NewEdge(e.Value(), image.Child()))
 		}
 	}
-	return s.imageCache.Put(n, o.id, byEffect.List(s.forest))
+	return st.imageCache.Put(n, o.id, byEffect.List(st.forest))
 }
 
 // sources returns the states from which the step that fireWhole is visiting leads into some of its results.
-func (s *Search) sources(results mdd.Node) mdd.Node {
-	for i := len(s.firing.trail) - 1; i >= 0; i-- {
-		p := &s.firing.trail[i]
-		results = s.preimage(p, p.before, results, 0, map[[2]mdd.Node]mdd.Node{})
+func (st *stepper) sources(results mdd.Node) mdd.Node {
+	for i := len(st.firing.trail) - 1; i >= 0; i-- {
+		p := &st.firing.trail[i]
+		results = st.preimage(p, p.before, results, 0, map[[2]mdd.Node]mdd.Node{})
 	}
 	return results
 }
 
 // preimage returns the part of a node of level k that a passed op takes into the set after.
-func (s *Search) preimage(p *passed, before, after mdd.Node, k int, known map[[2]mdd.Node]mdd.Node) mdd.Node {
+func (st *stepper) preimage(p *passed, before, after mdd.Node, k int, known map[[2]mdd.Node]mdd.Node) mdd.Node {
 	if n, ok := known[[2]mdd.Node{before, after}]; ok || after == mdd.Empty {
 		return n
 	}
-	mark := s.forest.Begin()
-	for _, e := range s.forest.Edges(before) {
+	mark := st.forest.Begin()
+	for _, e := range st.forest.Edges(before) {
 		kept := mdd.Empty
 		if k < p.op.level {
-			kept = s.preimage(p, e.Child(), s.forest.Child(after, e.Value()), k+1, known)
+			kept = st.preimage(p, e.Child(), st.forest.Child(after, e.Value()), k+1, known)
 		} else {
-			for _, m := range s.movesOf(p.op, e.Value()) {
+			for _, m := range st.translator.movesOf(p.op, e.Value()) {
 				if m.effect == p.effect {
-					kept = s.forest.Union(kept, s.forest.Intersection(s.forest.Child(after, m.next), e.Child()))
+					kept = st.forest.Union(kept, st.forest.Intersection(st.forest.Child(after, m.next), e.Child()))
 				}
 			}
 		}
-		s.forest.Add(e.Value(), kept)
+		st.forest.Add(e.Value(), kept)
 	}
-	n := s.forest.End(mark)
+	n := st.forest.End(mark)
 	known[[2]mdd.Node{before, after}] = n
 	return n
 }

@@ -2,6 +2,7 @@ package sets
 
 import (
 	"errors"
+	"slices"
 
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/mdd"
@@ -14,6 +15,23 @@ type key struct {
 	// watched has a representative of each process's watched outline. It is zero unless the System calls for Observe.
 	watched Processes
 	spent   Spent
+}
+
+// keyTable holds the keys that were found, and decides which is visited next.
+type keyTable struct {
+	sys      System
+	outlines *outliner
+	stepper  *stepper
+	renamer  *renamer
+	forest   *mdd.Forest
+	selected contract.PropSet
+
+	entries []*keyEntry
+	homes   map[key]home
+	queue   queue
+	ranks   struct{ ghosts, watched depths }
+	// arrivals counts those of all entries and visits.
+	arrivals int
 }
 
 // keyEntry holds the states of a key.
@@ -62,90 +80,57 @@ type label struct{ before, change uint32 }
 // errObserves ends a search whose keys lack the watched outlines, at the first step that needs them.
 var errObserves = errors.New("a step calls for Observe")
 
-// changeOf returns the number of the change by a step from a process state, or 0 if the step keeps the key.
-func (s *Search) changeOf(process int, state uint32, step *Step) uint32 {
-	c := change{process: process, observe: step.Observe, violated: step.Violated.And(s.opt.Selected)}
-	switch {
-	case step.Observe && !s.watches:
-		panic(errObserves)
-	case step.Observe:
-		c.old = s.representative(process, state, contract.SightActing)
-		c.next = s.representative(process, step.Next, contract.SightActing)
-	case s.watched(process, state) != s.watched(process, step.Next):
-		c.next = s.watched(process, step.Next)
-	case !c.violated.Any():
-		return 0
-	}
-	return s.changes.number(c)
-}
-
-// watched returns what a key holds of a process state.
-func (s *Search) watched(process int, state uint32) uint32 {
-	if !s.watches {
-		return 0
-	}
-	return s.representative(process, state, contract.SightWatched)
-}
-
-func (s *Search) keyOf(state *State) key {
-	k := key{ghost: state.Ghost, spent: state.Spent}
-	for process := range s.info.Processes {
-		k.watched[process] = s.watched(process, state.Processes[process])
-	}
-	return k
-}
-
 // follow returns the key after a step with a label and a budget, and the properties that the step violates.
-func (s *Search) follow(k key, number uint32, b contract.Budget) (key, contract.PropSet) {
+func (kt *keyTable) follow(k key, number uint32, b contract.Budget) (key, contract.PropSet) {
 	if number == 0 {
 		if b != 0 {
 			k.spent[b]++
 		}
 		return k, contract.PropSet{}
 	}
-	l := s.labels.values[number]
-	k, violated := s.follow(k, l.before, b)
-	c := s.changes.values[l.change]
+	l := kt.stepper.labels.values[number]
+	k, violated := kt.follow(k, l.before, b)
+	c := kt.stepper.translator.changes.values[l.change]
 	if c.observe {
 		now := k.watched
 		now[c.process] = c.next
-		after, more := s.sys.Observe(k.ghost, c.process, c.old, now)
-		s.ranks.ghosts.connect(k.ghost, after)
+		after, more := kt.sys.Observe(k.ghost, c.process, c.old, now)
+		kt.ranks.ghosts.connect(k.ghost, after)
 		k.ghost, violated = after, violated.Or(more)
 	}
 	if c.next != 0 {
-		next := s.watched(c.process, c.next)
-		s.ranks.watched.connect(k.watched[c.process], next)
+		next := kt.outlines.watched(c.process, c.next)
+		kt.ranks.watched.connect(k.watched[c.process], next)
 		k.watched[c.process] = next
 	}
-	return k, violated.Or(c.violated).And(s.opt.Selected)
+	return k, violated.Or(c.violated).And(kt.selected)
 }
 
 // arrive adds tuples to those that a key's next visit will close.
-func (s *Search) arrive(k key, set mdd.Node, a arrival) {
-	home := s.homeOf(k)
-	if a.from != nil && s.hasBetterImage(a.from.entry, k, home) {
+func (kt *keyTable) arrive(k key, set mdd.Node, a arrival) {
+	home := kt.homeOf(k)
+	if a.from != nil && kt.hasBetterImage(a.from.entry, k, home) {
 		return
 	}
 	e := home.entry
 	a.renaming = home.renaming
 	pending := grownTo(&e.pending, uint32(a.renaming))
-	more := s.forest.Union(*pending, set)
+	more := kt.forest.Union(*pending, set)
 	if more == *pending {
 		return
 	}
 	*pending, e.arrivals = more, append(e.arrivals, a)
-	s.arrivals++
+	kt.arrivals++
 	if !e.isQueued {
 		e.isQueued = true
-		s.queue.push(e, s.rank(&e.key))
+		kt.queue.push(e, kt.rank(&e.key))
 	}
 }
 
 // budgetsLeft returns the budgets that a key's states may spend, beginning with 0 for the free steps.
-func (s *Search) budgetsLeft(k *key) (left []contract.Budget, usedUp uint32) {
+func (k *key) budgetsLeft(info *contract.Info) (left []contract.Budget, usedUp uint32) {
 	left = []contract.Budget{0}
-	for b, budget := range s.info.Budgets {
+	for b, budget := range info.Budgets {
 		switch {
 		case budget.Limit == 0:
 		case k.spent[b] < budget.Limit:
@@ -155,4 +140,47 @@ func (s *Search) budgetsLeft(k *key) (left []contract.Budget, usedUp uint32) {
 		}
 	}
 	return left, usedUp
+}
+
+// home is the entry that stands for a key, and a renaming that takes the key to the entry's.
+type home struct {
+	entry    *keyEntry
+	renaming renaming
+}
+
+// homeOf returns the home of a key. If it has none, the key gets an entry.
+func (kt *keyTable) homeOf(k key) home {
+	if h, ok := kt.homes[k]; ok {
+		return h
+	}
+	e := &keyEntry{key: k}
+	kt.entries, kt.homes[k] = append(kt.entries, e), home{entry: e}
+	for r := renaming(1); int(r) < len(kt.renamer.renamings); r++ {
+		image := kt.renamedKey(r, k)
+		if _, isKnown := kt.homes[image]; !isKnown {
+			kt.homes[image] = home{e, kt.renamer.inverse(r)}
+		} else if image == k {
+			e.fixing = append(e.fixing, r)
+		}
+	}
+	return home{entry: e}
+}
+
+// hasBetterImage reports whether a step from an entry to a key may be left out. A renaming that fixes the entry turns it into
+// another step with the same home, and the one that needs the lowest renaming is enough.
+func (kt *keyTable) hasBetterImage(from *keyEntry, to key, h home) bool {
+	return h.renaming != 0 && slices.ContainsFunc(from.fixing, func(r renaming) bool {
+		return kt.homes[kt.renamedKey(r, to)].renaming < h.renaming
+	})
+}
+
+func (kt *keyTable) renamedKey(r renaming, k key) key {
+	p := kt.renamer.renamings[r]
+	to := key{ghost: kt.sys.RenameGhost(p, k.ghost), spent: k.spent}
+	for process, state := range k.watched {
+		if state != 0 {
+			to.watched[p[process]] = kt.outlines.watched(int(p[process]), kt.sys.RenameProcess(p, state))
+		}
+	}
+	return to
 }

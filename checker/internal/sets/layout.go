@@ -22,7 +22,8 @@ type layout struct {
 type link struct{ opener, peer int }
 
 // layoutFor derives a layout from the steps of some reachable states, in which requests precede their responses.
-func (s *Search) layoutFor(states []State) *layout {
+func layoutFor(sys System, renamings []contract.Perm, states []State) *layout {
+	info := sys.Info()
 	l := &layout{connections: map[link][]uint16{}, owners: map[uint16]link{}}
 	traffic, sent := map[link]int{}, map[uint32]bool{}
 	note := func(sender int, steps []Step) {
@@ -31,8 +32,8 @@ func (s *Search) layoutFor(states []State) *layout {
 			for _, m := range step.Sends {
 				if m != 0 && !sent[m] {
 					sent[m] = true
-					s.assign(l, sender, m)
-					route := s.sys.Route(m)
+					l.assign(sys, renamings, sender, m)
+					route := sys.Route(m)
 					traffic[cmp.Or(l.owners[route.Conn], link{sender, int(route.Dst)})]++
 				}
 			}
@@ -48,38 +49,41 @@ func (s *Search) layoutFor(states []State) *layout {
 		return !tried[in]
 	}
 	for _, state := range states {
-		budgets, _ := s.budgetsLeft(&key{spent: state.Spent})
-		for process := range s.info.Processes {
+		budgets, _ := (&key{spent: state.Spent}).budgetsLeft(info)
+		for process := range info.Processes {
 			for _, b := range budgets {
 				if in := (input{state: state.Processes[process], budget: b}); isNew(in) {
-					steps, _ := s.sys.Local(in.state, b)
+					steps, _ := sys.Local(in.state, b)
 					note(process, steps)
 				}
 			}
 		}
 		for _, m := range state.Messages {
-			receiver := int(s.sys.Route(m).Dst)
+			receiver := int(sys.Route(m).Dst)
 			if in := (input{state: state.Processes[receiver], message: m}); isNew(in) {
-				steps, _ := s.sys.Deliver(in.state, m)
+				steps, _ := sys.Deliver(in.state, m)
 				note(receiver, steps)
 			}
 		}
 	}
-	l.order = closestOrder(len(s.info.Processes), traffic)
+	l.order = closestOrder(len(info.Processes), traffic)
 	return l
 }
 
 // assign gives the connection of a message a level, if it has none yet. A limit on all messages in flight needs them at one
 // level, so they then stay in the pool.
-func (s *Search) assign(l *layout, sender int, message uint32) {
-	route := s.sys.Route(message)
-	if _, isAssigned := l.owners[route.Conn]; isAssigned || route.Immediate || s.info.CountsInFlight(route) {
+func (l *layout) assign(sys System, renamings []contract.Perm, sender int, message uint32) {
+	route := sys.Route(message)
+	if _, isAssigned := l.owners[route.Conn]; isAssigned || route.Immediate || sys.Info().CountsInFlight(route) {
 		return
 	}
 	// Each renaming must map levels to levels. That is impossible for a connection that either end may open.
 	images, fits := map[uint16]link{}, sender != int(route.Dst)
-	for i, p := range s.renamings {
-		conn := s.sys.Route(s.renamedMessage(renaming(i), message)).Conn
+	for i, p := range renamings {
+		conn := route.Conn
+		if i > 0 { // a System without symmetry cannot even apply the identity
+			conn = sys.Route(sys.RenameMessage(p, message)).Conn
+		}
 		image := link{int(p[sender]), int(p[route.Dst])}
 		other, isKnown := images[conn]
 		images[conn], fits = image, fits && (!isKnown || other == image)

@@ -8,6 +8,21 @@ import (
 	"github.com/quorate/quorate/checker/internal/mdd"
 )
 
+// space divides a state into a tuple, with one value for each level.
+type space struct {
+	sys  System
+	info *contract.Info
+	// levels begins at the top, and order lists their processes.
+	levels          []*level
+	order           []int
+	processLevel    [contract.MaxProcesses]int
+	connectionLevel map[uint16]int
+	linkLevel       map[link]int
+	pool            int
+	// stateValue has, by process state, 1 more than its value. 0 means that it has none yet.
+	stateValue []uint32
+}
+
 // level is one position in the tuples of a diagram. It holds a process, or the messages of some connections. Its values
 // count from 0, in the order in which the search finds them.
 type level struct {
@@ -33,52 +48,47 @@ const (
 	emptyBag  = 0
 )
 
-// arrange makes the levels of a layout, from the top: each process directly below the connections that it opens, and
+// newSpace makes the levels of a layout, from the top: each process directly below the connections that it opens, and
 // last the pool, which has all other messages.
-func (s *Search) arrange(layout *layout) {
-	s.connectionLevel, s.linkLevel = map[uint16]int{}, map[link]int{}
+func newSpace(sys System, layout *layout) *space {
+	sp := &space{sys: sys, info: sys.Info(), order: layout.order, connectionLevel: map[uint16]int{}, linkLevel: map[link]int{}}
 	for _, process := range layout.order {
 		for _, peer := range layout.order {
 			conns := layout.connections[link{process, peer}]
 			for _, conn := range conns {
-				s.connectionLevel[conn] = len(s.levels)
+				sp.connectionLevel[conn] = len(sp.levels)
 			}
 			if len(conns) > 0 {
-				s.linkLevel[link{process, peer}] = len(s.levels)
-				s.addLevel(noProcess)
+				sp.linkLevel[link{process, peer}] = len(sp.levels)
+				sp.addLevel(noProcess)
 			}
 		}
-		s.processLevel[process] = len(s.levels)
-		s.addLevel(process)
+		sp.processLevel[process] = len(sp.levels)
+		sp.addLevel(process)
 	}
-	s.pool = len(s.levels)
-	s.addLevel(noProcess)
+	sp.pool = len(sp.levels)
+	sp.addLevel(noProcess)
+	return sp
 }
 
-func (s *Search) addLevel(process int) {
+func (sp *space) addLevel(process int) {
 	l := &level{process: process, bagValue: map[string]uint32{}}
 	if process == noProcess {
 		l.valueOfBag(nil)
 	}
-	k := len(s.levels)
-	s.levels = append(s.levels, l)
-	l.probe = s.startOp(k, probing, part{top: anyTop})
-	s.listFirst(s.startOp(k, quiet, part{top: k}), k)
-	for b := range contract.Budget(max(1, len(s.info.Budgets))) {
-		s.listFirst(s.startOp(k, leaving(b), part{top: k}), k)
-	}
+	sp.levels = append(sp.levels, l)
 }
 
 // levelOf returns the level that holds a message in flight.
-func (s *Search) levelOf(message uint32) int {
-	if k, ok := s.connectionLevel[s.sys.Route(message).Conn]; ok {
+func (sp *space) levelOf(message uint32) int {
+	if k, ok := sp.connectionLevel[sp.sys.Route(message).Conn]; ok {
 		return k
 	}
-	return s.pool
+	return sp.pool
 }
 
 // receiverLevel returns the level of the process that handles a message.
-func (s *Search) receiverLevel(message uint32) int { return s.processLevel[s.sys.Route(message).Dst] }
+func (sp *space) receiverLevel(message uint32) int { return sp.processLevel[sp.sys.Route(message).Dst] }
 
 // valueOfBag returns the value for some messages, which it sorts and may keep.
 func (l *level) valueOfBag(messages []uint32) uint32 {
@@ -96,10 +106,10 @@ func (l *level) valueOfBag(messages []uint32) uint32 {
 }
 
 // valueOfState returns the value for a process state of level k.
-func (s *Search) valueOfState(k int, state uint32) uint32 {
-	entry := grownTo(&s.stateValue, state)
+func (sp *space) valueOfState(k int, state uint32) uint32 {
+	entry := grownTo(&sp.stateValue, state)
 	if *entry == 0 {
-		l := s.levels[k]
+		l := sp.levels[k]
 		l.states = append(l.states, state)
 		*entry = uint32(len(l.states))
 	}
@@ -115,27 +125,27 @@ func grownTo[T any](list *[]T, index uint32) *T {
 }
 
 // tupleOf returns the values that a state has at each level.
-func (s *Search) tupleOf(state *State) []uint32 {
-	bags := make([][]uint32, len(s.levels))
+func (sp *space) tupleOf(state *State) []uint32 {
+	bags := make([][]uint32, len(sp.levels))
 	for _, m := range state.Messages {
-		k := s.levelOf(m)
+		k := sp.levelOf(m)
 		bags[k] = append(bags[k], m)
 	}
-	tuple := make([]uint32, len(s.levels))
-	for k, l := range s.levels {
+	tuple := make([]uint32, len(sp.levels))
+	for k, l := range sp.levels {
 		if l.process == noProcess {
 			tuple[k] = l.valueOfBag(bags[k])
 		} else {
-			tuple[k] = s.valueOfState(k, state.Processes[l.process])
+			tuple[k] = sp.valueOfState(k, state.Processes[l.process])
 		}
 	}
 	return tuple
 }
 
 // stateOf is the inverse of keyOf and tupleOf.
-func (s *Search) stateOf(k key, tuple []uint32) State {
+func (sp *space) stateOf(k key, tuple []uint32) State {
 	state := State{Ghost: k.ghost, Spent: k.spent}
-	for i, l := range s.levels {
+	for i, l := range sp.levels {
 		if l.process == noProcess {
 			state.Messages = append(state.Messages, l.bags[tuple[i]]...)
 		} else {
@@ -146,26 +156,12 @@ func (s *Search) stateOf(k key, tuple []uint32) State {
 	return state
 }
 
-// outline identifies the states of one process that a method of the System cannot tell apart.
-type outline struct {
-	process int
-	of      contract.Sight
-	numbers [2]uint32
-}
-
-// representative returns one state for all those of a process that have the same outline. An actor's outline includes
-// its watched one, which the key needs after the step.
-func (s *Search) representative(process int, state uint32, of contract.Sight) uint32 {
-	known := &grownTo(&s.representatives, state)[of]
-	if *known == 0 {
-		o := outline{process, of, [2]uint32{s.sys.Outline(state, of)}}
-		if of == contract.SightActing {
-			o.numbers[1] = s.sys.Outline(state, contract.SightWatched)
+// isBusy reports whether one of some messages uses a connection.
+func (sp *space) isBusy(messages []uint32, conn uint16) bool {
+	for _, m := range messages {
+		if conn != 0 && sp.sys.Route(m).Conn == conn {
+			return true
 		}
-		if s.firstWithOutline[o] == 0 {
-			s.firstWithOutline[o] = state
-		}
-		*known = s.firstWithOutline[o]
 	}
-	return *known
+	return false
 }

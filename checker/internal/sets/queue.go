@@ -18,8 +18,8 @@ func (q *queue) push(e *keyEntry, rank int) {
 }
 
 // nextKey removes a key of the lowest rank from the queue, or returns nil. A key whose rank has risen meanwhile waits longer.
-func (s *Search) nextKey() *keyEntry {
-	for q := &s.queue; q.length > 0; {
+func (kt *keyTable) nextKey() *keyEntry {
+	for q := &kt.queue; q.length > 0; {
 		list := q.byRank[q.lowest]
 		if len(list) == 0 {
 			q.lowest++
@@ -27,7 +27,7 @@ func (s *Search) nextKey() *keyEntry {
 		}
 		e := list[0]
 		q.byRank[q.lowest], q.length = list[1:], q.length-1
-		if rank := s.rank(&e.key); rank > q.lowest {
+		if rank := kt.rank(&e.key); rank > q.lowest {
 			q.push(e, rank)
 			continue
 		}
@@ -37,11 +37,11 @@ func (s *Search) nextKey() *keyEntry {
 }
 
 // rank estimates the longest path to a key. A step of a budget outweighs the others, since nothing undoes it.
-func (s *Search) rank(k *key) int {
+func (kt *keyTable) rank(k *key) int {
 	const budgetWeight = 64
-	rank := s.ranks.ghosts.depthOf(k.ghost)
+	rank := kt.ranks.ghosts.depthOf(k.ghost)
 	for _, outline := range k.watched {
-		rank += s.ranks.watched.depthOf(outline)
+		rank += kt.ranks.watched.depthOf(outline)
 	}
 	for _, spent := range k.spent {
 		rank += budgetWeight * int(spent)

@@ -29,39 +29,39 @@ type openEdge struct {
 
 // saturate returns the smallest closed node of level k that includes a closed node and some more tuples. Only the edges that
 // gain tuples are fired again.
-func (s *Search) saturate(closed, more mdd.Node, k int) mdd.Node {
+func (st *stepper) saturate(closed, more mdd.Node, k int) mdd.Node {
 	if more == closed || more == mdd.Empty {
 		return closed
 	}
-	if s.forest.IsClosed(more) {
-		return s.forest.Union(closed, more)
+	if st.forest.IsClosed(more) {
+		return st.forest.Union(closed, more)
 	}
-	if n, ok := s.closureCache.Get(more, uint32(closed)); ok {
+	if n, ok := st.closureCache.Get(more, uint32(closed)); ok {
 		return n
 	}
-	c := &s.levels[k].closing
+	c := &st.space.levels[k].closing
 	c.base, c.round, c.opened, c.waiting = closed, c.round+1, c.opened[:0], c.waiting[:0]
-	for _, e := range slices.Backward(s.forest.Edges(more)) {
-		c.add(s.forest, e)
+	for _, e := range slices.Backward(st.forest.Edges(more)) {
+		c.add(st.forest, e)
 	}
 	// The smallest value comes first. It was found first, and so tends to lead to the others.
 	for len(c.waiting) > 0 {
 		value := c.waiting[len(c.waiting)-1]
 		c.waiting = c.waiting[:len(c.waiting)-1]
 		e := &c.edges[value]
-		child := s.saturate(e.child, e.arrived, k+1)
+		child := st.saturate(e.child, e.arrived, k+1)
 		e.arrived = mdd.Empty
 		if child == e.child {
 			continue
 		}
 		e.child = child
-		for _, next := range s.forest.Edges(s.quietSteps(k, mdd.NewEdge(value, child))) {
-			c.add(s.forest, next)
+		for _, next := range st.forest.Edges(st.quietSteps(k, mdd.NewEdge(value, child))) {
+			c.add(st.forest, next)
 		}
 	}
-	n := c.node(s.forest, more)
-	s.forest.MarkClosed(n)
-	return s.closureCache.Put(more, uint32(closed), n)
+	n := c.node(st.forest, more)
+	st.forest.MarkClosed(n)
+	return st.closureCache.Put(more, uint32(closed), n)
 }
 
 // add queues the tuples of an edge.
@@ -103,37 +103,37 @@ func (c *closing) node(f *mdd.Forest, like mdd.Node) mdd.Node {
 }
 
 // quietSteps returns a list of the edges that follow an edge of level k by one quiet step whose highest level is k.
-func (s *Search) quietSteps(k int, from mdd.Edge) mdd.Node {
-	if list, ok := s.stepCache.Get(from.Child(), from.Value()); ok {
+func (st *stepper) quietSteps(k int, from mdd.Edge) mdd.Node {
+	if list, ok := st.stepCache.Get(from.Child(), from.Value()); ok {
 		return list
 	}
-	s.nextEdges = s.nextEdges[:0]
-	for _, r := range s.fire(k, from, quiet) {
-		if r.edge != from && !slices.Contains(s.nextEdges, r.edge) {
-			s.nextEdges = append(s.nextEdges, r.edge)
+	st.nextEdges = st.nextEdges[:0]
+	for _, r := range st.fire(k, from, quiet) {
+		if r.edge != from && !slices.Contains(st.nextEdges, r.edge) {
+			st.nextEdges = append(st.nextEdges, r.edge)
 		}
 	}
-	return s.stepCache.Put(from.Child(), from.Value(), s.forest.List(s.nextEdges))
+	return st.stepCache.Put(from.Child(), from.Value(), st.forest.List(st.nextEdges))
 }
 
 // exits takes the steps of budget b that are not quiet, from a node of level k. It returns a list with an edge from each
 // label to the set that results.
-func (s *Search) exits(n mdd.Node, k int, b contract.Budget) mdd.Node {
+func (st *stepper) exits(n mdd.Node, k int, b contract.Budget) mdd.Node {
 	if n == mdd.Unit {
 		return mdd.Empty
 	}
-	if list, ok := s.exitCache.Get(n, uint32(b)); ok {
+	if list, ok := st.exitCache.Get(n, uint32(b)); ok {
 		return list
 	}
-	byLabel := &s.levels[k].groups
+	byLabel := &st.space.levels[k].groups
 	byLabel.Reset()
-	for _, e := range s.forest.Edges(n) {
-		for _, below := range s.forest.Edges(s.exits(e.Child(), k+1, b)) {
+	for _, e := range st.forest.Edges(n) {
+		for _, below := range st.forest.Edges(st.exits(e.Child(), k+1, b)) {
 			byLabel.Add(below.Value(), mdd.NewEdge(e.Value(), below.Child()))
 		}
-		for _, r := range s.fire(k, e, leaving(b)) {
+		for _, r := range st.fire(k, e, leaving(b)) {
 			byLabel.Add(r.label, r.edge)
 		}
 	}
-	return s.exitCache.Put(n, uint32(b), byLabel.List(s.forest))
+	return st.exitCache.Put(n, uint32(b), byLabel.List(st.forest))
 }
