@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/spec/internal/rounds"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/spec/kraft/live"
 	"github.com/quorate/quorate/spec/kraft/models"
@@ -49,6 +50,9 @@ var listing = module.Listing[kraft.Model, kraft.Variant]{
 		v.DropAction, v.DropGuard = kraft.ActionID(d.Action), kraft.Guard(d.Guard)
 		if m.Settles {
 			return Subject(live.WithSettling(kraft.NewSystem(m, *v)))
+		}
+		if m.LongestLog > 0 {
+			return rounds.Subject(m, *v)
 		}
 		return Subject(kraft.NewSystem(m, *v))
 	},

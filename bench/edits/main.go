@@ -7,6 +7,7 @@
 //	go run ./bench/edits -changed HEAD
 //	go run ./bench/edits -refine
 //	go run ./bench/edits -judge
+//	go run ./bench/edits -rounds 1
 package main
 
 import (
@@ -71,7 +72,7 @@ var wide = []kraft.Model{
 }
 
 func main() {
-	if run := map[string]func() error{"child": child, "refine": refineChild, "judge": judgeChild}[os.Args[len(os.Args)-1]]; len(os.Args) == 2 && run != nil {
+	if run := map[string]func() error{"child": child, "refine": refineChild, "judge": judgeChild, "rounds": roundsChild}[os.Args[len(os.Args)-1]]; len(os.Args) == 2 && run != nil {
 		if err := run(); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 			os.Exit(1)
@@ -86,7 +87,15 @@ func main() {
 	since := flag.String("changed", "", "run every edit of the lines that changed since this commit (for example HEAD), instead of a sample")
 	refine := flag.Bool("refine", false, "check that quorate prove -refine passes none of forty unsafe edits of KRaft")
 	judge := flag.Bool("judge", false, "judge the sample of KRaft by refinement and long walks alone")
+	rounds := flag.Uint64("rounds", 0, "check that the search by rounds passes no unsafe edit of a sample with this seed")
 	flag.Parse()
+	if *rounds != 0 {
+		if err := (&run{dir: filepath.Join(*out, "rounds"), parallel: *parallel}).compareRounds(*rounds); err != nil {
+			fmt.Fprintln(os.Stderr, "edits:", err)
+			os.Exit(1)
+		}
+		return
+	}
 	if *judge {
 		if err := (&run{dir: filepath.Join(*out, "judge"), parallel: *parallel}).judge(); err != nil {
 			fmt.Fprintln(os.Stderr, "edits:", err)
@@ -332,6 +341,9 @@ const large, share = 400_000, 50
 func (r *run) clean() (map[string]*reach, error) {
 	var jobs []job
 	for _, m := range r.module.Models {
+		if isByRounds(&m) { // it would refuse a program that has many edits at once
+			continue
+		}
 		n := len(r.edits)
 		if m.Distinct > large && r.module.Name != "election" {
 			n = share

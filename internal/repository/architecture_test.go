@@ -53,7 +53,7 @@ var table = []row{
 	{"checker/examples/lock", []string{"checker/command", "checker/model"}, "a program around an example in ordinary values"},
 	{"checker/examples/leases", []string{"checker/command", "checker/examples/lease"}, "a program around an example"},
 	{"checker/checkertest", []string{"checker", "checker/report", "checker/internal/explore"}, "help for tests of specifications of any kind"},
-	{"spec", []string{"spec/kraft/...", "checker/contract", "checker/module"}, "it lists KRaft"},
+	{"spec", []string{"spec/kraft/...", "spec/internal/rounds", "checker/contract", "checker/module"}, "it lists KRaft"},
 	{"spec/kraft", []string{"spec/internal/former", "checker/contract", "checker/module"}, "spec and impl are two independent writings of the protocol, and meet only in traces and in tests"},
 	{"spec/kraft/models", []string{"spec/kraft", "checker/contract", "checker/module"}, "models and bugs are of the protocol, which knows none of them"},
 	{"spec/kraft/live", []string{"spec/kraft", "spec/kraft/models", "checker/contract", "checker/module"}, "same as the models"},
@@ -69,6 +69,7 @@ var table = []row{
 	{"spec/designs/users", []string{"spec/kraft", "spec/kraft/live", "checker/module", "checker/contract"}, "it runs the replica unchanged, with its users around it"},
 	{"spec/timers", []string{"spec/kraft", "checker/module", "checker/contract"}, "it runs the replica unchanged, with clocks around it"},
 	{"spec/audit", []string{"spec/...", "internal/proof/composedproof", "internal/proof/kraftproof", "checker/..."}, "it checks the specification, so it belongs to the specification's side"},
+	{"spec/internal/rounds", []string{"spec/kraft", "checker/contract", "checker/module"}, "it runs the replica unchanged, one epoch at a time"},
 	{"spec/internal/former", []string{"checker/contract"}, "data about released checkpoints"},
 	{"internal/proof/composedwalks", []string{"spec/composed", "spec/kraft", "spec/bootstrap", "spec/clusterid", "internal/shared/shrink", "checker/..."}, "it only chooses among the steps of the composed specification"},
 	{"spec/internal/unbounded", []string{"spec", "spec/kraft/...", "internal/proof/kraftproof", "checker/..."}, "it checks KRaft against its proof and in long walks, and knows no other specification"},
@@ -215,6 +216,8 @@ var harmless = []string{
 // excepted lists the imports outside harmless that individual files may use, each with its reason.
 var excepted = map[string]string{
 	"spec/kraft/text_variables.go reflect": "shows queries whatever fields Replica and Msg have",
+	"spec/kraft/model_rounds.go embed":     "the search by rounds tests the source that it runs",
+	"spec/kraft/model_rounds.go io/fs":     "the type of that source",
 	"spec/kraft/model_pack.go reflect":     "packs whatever fields Args has",
 	"spec/kraft/model_system.go reflect":   "takes an effect back by the name of a field; it wraps the actions from outside",
 }

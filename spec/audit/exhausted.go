@@ -3,10 +3,13 @@ package audit
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
+	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/gate"
 	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/checker/report"
 	"github.com/quorate/quorate/spec/composed"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/spec/kraft/models"
@@ -14,8 +17,11 @@ import (
 
 // This file says in words what the models have exhausted. It derives the words from their constants, so they cannot go stale.
 
-// plainModel is the model with the fewest shortcuts, with which the last screen begins.
+// plainModel is the bounded model with the fewest shortcuts.
 const plainModel = "plain"
+
+// roundModels are searched by rounds. The last screen begins with the first that has held.
+var roundModels = []string{"rounds", "rounds-short"}
 
 // shortcut is a way in which a model leaves out orders of events.
 type shortcut struct {
@@ -42,6 +48,73 @@ func shortcutsOf(m *kraft.Model) (nouns []string) {
 	return nouns
 }
 
+// roundsText says for how many epochs election and commit were exhausted.
+func roundsText(g *gate.Gate) string {
+	var texts []string
+	for _, name := range roundModels {
+		m, _ := models.ModelNamed(name)
+		result := g.Results[name]
+		if result != nil && result.Status == checker.Holds {
+			return strings.Join(append(texts, claimOfRounds(m), draftsText(g)), " ")
+		}
+		if result != nil && len(texts) == 0 {
+			texts = append(texts, fmt.Sprintf("The search by rounds has refused the model %s: %s (docs/rounds.md).", name, result.Refusal()))
+		}
+	}
+	plain, _ := models.ModelNamed(plainModel)
+	return strings.Join(append(texts, fmt.Sprintf("So make check exhausts elections and commits without shortcuts in only %s.",
+		amount(int(plain.Epochs), "epoch", "epochs")), draftsText(g)), " ")
+}
+
+// claimOfRounds describes a model that has held by rounds. It names all constants that are set, since a bug that needs another
+// one goes unnoticed.
+func claimOfRounds(m *kraft.Model) string {
+	unlimited := []string{"epochs"}
+	if m.Crashes > 0 {
+		unlimited = append(unlimited, "crashes")
+	}
+	if m.Resigns > 0 {
+		unlimited = append(unlimited, "resignations")
+	}
+	var set []string
+	for _, c := range kraft.Constants {
+		isImplied := slices.Contains([]string{"voters", "epochs", "in-flight", "any-in-flight", "sets", "longest-log"}, c.Name)
+		if !isImplied && c.Get(m) != c.Get(&kraft.Model{Voters: m.Voters}) {
+			set = append(set, c.Name)
+		}
+	}
+	return fmt.Sprintf("With %s, make check exhausts elections and commits for any number of %s, with every order and loss of messages "+
+		"(one at a time on each connection), as long as no log exceeds %s, counting the one that each leader writes first. "+
+		"That model sets only %s: it has no duplicated message, for example, and says nothing of reads, timers or progress.",
+		inWords(m.Voters, "voter"), joined(unlimited, "and"), inWords(int(m.LongestLog), "record"), joined(set, "and"))
+}
+
+// inWords is like report.Plural, with a small number spelled out.
+func inWords(n int, noun string) string {
+	words := []string{"no", "one", "two", "three", "four", "five", "six", "seven"}
+	return strings.Replace(report.Plural(n, noun), strconv.Itoa(n), words[n], 1)
+}
+
+// draftsText says how many epochs the models of a KIP's draft have exhausted. It is empty without a draft.
+func draftsText(g *gate.Gate) string {
+	budgets, switches := kraft.ConstantsOfKIPs()
+	if len(budgets)+len(switches) == 0 {
+		return ""
+	}
+	var epochs kraft.Epoch
+	extent := "No model of the draft was exhausted"
+	for _, r := range holding(g, modelsIn(replication())) {
+		switch m := constantsOf(r); {
+		case !m.HasKIP():
+		case m.LongestLog > 0:
+			return fmt.Sprintf("The draft is off there, but its model %s holds for any number of epochs too.", m.Name)
+		case m.Epochs > epochs:
+			epochs, extent = m.Epochs, "The draft's own models have at most "+amount(int(m.Epochs), "epoch", "epochs")
+		}
+	}
+	return fmt.Sprintf("The draft (%s) is off there. %s.", joined(slices.Concat(budgets, switches), "and"), extent)
+}
+
 // plainText describes the plain model. It fails if the model has not held, or is not as plain as the text says.
 func plainText(g *gate.Gate) (string, error) {
 	m, _ := models.ModelNamed(plainModel)
@@ -54,10 +127,8 @@ func plainText(g *gate.Gate) (string, error) {
 		return "", fmt.Errorf("the model %s has %s", plainModel, joined(taken, "and"))
 	}
 	has, lacks := contents(m)
-	return fmt.Sprintf("Election and commit are safe in every order of events of the plainest model, in all %s states. It has %s. "+
-		"Any voter may stand, each connection may carry a message or lose it, and a write is flushed in a later step. Among other things, "+
-		"it has no %s.",
-		gate.Count(passed.states()), joined(has, "and"), joined(lacks, "or")), nil
+	return fmt.Sprintf("The model %s has longer logs, and no shortcut either: %s states, with %s, but no %s.",
+		plainModel, gate.Count(passed.states()), joined(has, "and"), joined(lacks, "or")), nil
 }
 
 // contents returns the bounds of a model, and the main things that it lacks.
@@ -91,7 +162,7 @@ func contents(m *kraft.Model) (has, lacks []string) {
 func othersText(g *gate.Gate) string {
 	var others []*kraft.Model
 	for _, r := range holding(g, modelsIn(replication())) {
-		if m := constantsOf(r); m.Voters >= 3 && m.Name != plainModel {
+		if m := constantsOf(r); m.Voters >= 3 && m.Name != plainModel && m.LongestLog == 0 {
 			others = append(others, m)
 		}
 	}

@@ -55,9 +55,9 @@ func writeOverview(w io.Writer, g *gate.Gate) error {
 		return fmt.Errorf("%w: correct spec/audit/exhausted.go", err)
 	}
 	fmt.Fprintln(w, "Overview")
-	paragraph(plain)
+	paragraph(roundsText(g))
 	fmt.Fprintln(w)
-	paragraph(othersText(g))
+	paragraph(plain + " " + othersText(g))
 	paragraph(fiveText(g))
 	fmt.Fprintln(w)
 	fmt.Fprintf(w, overviewRow, "subject", "main guarantee", "states of its models")

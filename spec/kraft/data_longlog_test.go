@@ -30,10 +30,10 @@ func TestCondense(t *testing.T) {
 				if rng.IntN(2) == 0 {
 					epoch++
 					start := EpochStart{Offset: plain[0].Log.End(), Epoch: epoch, Previous: plain[0].Log.LastEpoch(), Leader: 1}
-					gs.Starts.add(start)
-					gp.Starts.add(start)
+					gs.Starts.Add(start)
+					gp.Starts.Add(start)
 				}
-				if len(gp.Starts.all()) == 0 {
+				if len(gp.Starts.All()) == 0 {
 					continue
 				}
 				run := Run{Count: 1 + rng.Int64N(3), Epoch: epoch, Origin: 1, Kind: RecordKind(rng.IntN(2))}

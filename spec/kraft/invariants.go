@@ -18,11 +18,11 @@ import "slices"
 
 // electionSafety holds if an epoch has at most one leader, ever.
 //
-//spec:always BecomeLeader: observed resumable
+//spec:always BecomeLeader: observed resumable sorted
 func electionSafety(old, now *Replica, g *Ghost) bool {
 	elected := now.Role == Leader && old.Role != Leader
 	rival := func(s EpochStart) bool { return s.Epoch == now.Election.Epoch && s.Leader != now.ID }
-	return !elected || !slices.ContainsFunc(g.Starts.all(), rival)
+	return !elected || !slices.ContainsFunc(g.Starts.All(), rival)
 }
 
 // monotonicEpoch holds if a replica's epoch never decreases, even in a restart.
@@ -55,7 +55,7 @@ func grantsStoredVote(old, now *Replica, m *Msg) bool {
 //
 //	∀ o: a.Log[o].Epoch = b.Log[o].Epoch ⇒ a.Log[0..o] = b.Log[0..o]
 //
-//spec:invariant withCopy: symmetric
+//spec:invariant withCopy: symmetric sorted
 func logMatching(a, b *Replica) bool { return Matches(&a.Log, &b.Log) }
 
 // uniqueEpochOffset holds if an epoch and an offset identify a record, and all records before it. So each epoch in a log begins
@@ -63,7 +63,7 @@ func logMatching(a, b *Replica) bool { return Matches(&a.Log, &b.Log) }
 //
 //	∀ o: e ≠ p ⇒ e > p ∧ g.Starts[e].Offset = o ∧ g.Starts[e].Previous = p
 //
-//spec:invariant withWrite: resumable
+//spec:invariant withWrite: resumable sorted
 func uniqueEpochOffset(r *Replica, g *Ghost) bool { return g.follows(&r.Log) }
 
 // leaderCompleteness holds if a leader has every record that a majority flushed in its epoch or before, followed by a record of
@@ -71,7 +71,7 @@ func uniqueEpochOffset(r *Replica, g *Ghost) bool { return g.follows(&r.Log) }
 //
 //	∀ o: g.ChosenIn[o] ≤ r.Election.Epoch ⇒ r.Log[0..o] = g.Chosen[0..o]
 //
-//spec:invariant BecomeLeader: resumable leaders
+//spec:invariant BecomeLeader: resumable leaders sorted
 func leaderCompleteness(r *Replica, g *Ghost) bool {
 	return r.Role != Leader || !missing(&r.Log, r.Election.Epoch, &g.Chosen, &g.ChosenIn)
 }
@@ -81,7 +81,7 @@ func leaderCompleteness(r *Replica, g *Ghost) bool {
 //
 //	∀ o: g.ExposedIn[o] ≤ r.Election.Epoch ⇒ r.Log[0..o] = g.Exposed[0..o]
 //
-//spec:invariant withCommit: resumable leaders
+//spec:invariant withCommit: resumable leaders sorted
 func committedStable(r *Replica, g *Ghost) bool {
 	return r.HighWatermark <= r.Log.End() &&
 		(r.Role != Leader || !missing(&r.Log, r.Election.Epoch, &g.Exposed, &g.ExposedIn))
@@ -89,7 +89,7 @@ func committedStable(r *Replica, g *Ghost) bool {
 
 // stateMachineSafety holds if two replicas have the same records below their high watermarks.
 //
-//spec:invariant withSharedCommit: resumable symmetric
+//spec:invariant withSharedCommit: resumable symmetric sorted
 func stateMachineSafety(a, b *Replica) bool {
 	hw := min(a.HighWatermark, b.HighWatermark, a.Log.End(), b.Log.End())
 	return hw <= 0 || CommonPrefix(&a.Log, &b.Log) >= hw
@@ -105,7 +105,7 @@ func agreesWithExposed(r *Replica, g *Ghost) bool {
 
 // highWatermarkExposed holds if no replica's high watermark is above the records that a leader has committed.
 //
-//spec:invariant withCommit: resumable
+//spec:invariant withCommit: resumable sorted
 func highWatermarkExposed(r *Replica, g *Ghost) bool { return r.HighWatermark <= g.Exposed.End() }
 
 // leaderAppendOnly holds if a leader never changes or removes a record of its log.
@@ -183,7 +183,7 @@ func snapshotWhole(s Snapshot) bool { return s.Lacks == 0 }
 
 // snapshotCommitted holds if a snapshot has only committed records.
 //
-//spec:invariant withSnapshot: resumable
+//spec:invariant withSnapshot: resumable sorted
 func snapshotCommitted(s Snapshot, g *Ghost) bool {
 	return s.End <= g.Exposed.End() && g.Exposed.At(s.End-1).Epoch == s.Epoch
 }
@@ -209,14 +209,14 @@ func voterSetFromLog(r *Replica) bool {
 //
 //	|{o ≥ CommonPrefix(r.Log, g.Exposed): r.Log[o] replaces a voter set with another}| ≤ 1
 //
-//spec:invariant withChange: restates=NoUncommittedChange resumable
+//spec:invariant withChange: restates=NoUncommittedChange resumable sorted
 func oneChange(r *Replica, g *Ghost) bool {
 	return !hasVoterSet(r) || r.Log.voterChangesFrom(CommonPrefix(&r.Log, &g.Exposed)) <= 1
 }
 
 // quorumOverlap holds if no voter set is empty, and the majorities of successive voter sets overlap.
 //
-//spec:invariant AddVoter RemoveVoter: resumable
+//spec:invariant AddVoter RemoveVoter: resumable sorted
 func quorumOverlap(r *Replica, g *Ghost) bool {
 	if !hasVoterSet(r) {
 		return true

@@ -36,8 +36,8 @@ func TestPropertiesCanBeViolated(t *testing.T) {
 		g := &Ghost{Exposed: exposed, Chosen: exposed}
 		g.ExposedIn.Append(Run{Count: int64(exposed.End()), Epoch: in})
 		g.ChosenIn.Append(Run{Count: int64(exposed.End()), Epoch: in})
-		g.Starts.add(EpochStart{Epoch: 1, Leader: ReplicaA})
-		g.Starts.add(EpochStart{Epoch: 2, Leader: ReplicaC})
+		g.Starts.Add(EpochStart{Epoch: 1, Leader: ReplicaA})
+		g.Starts.Add(EpochStart{Epoch: 2, Leader: ReplicaC})
 		return g
 	}
 	replica := func(id ID, role Role, e Epoch, l Log, hw Offset) *Replica {
@@ -196,7 +196,7 @@ func TestFormulas(t *testing.T) {
 		}))
 		equal("uniqueEpochOffset", uniqueEpochOffset(r, g), forAll(r.Log.End(), func(o Offset) bool {
 			e, p := r.Log.At(o).Epoch, r.epochBefore(o)
-			return e == p || e > p && slices.Contains(g.Starts.all(), EpochStart{Epoch: e, Offset: o, Previous: p, Leader: ReplicaA})
+			return e == p || e > p && slices.Contains(g.Starts.All(), EpochStart{Epoch: e, Offset: o, Previous: p, Leader: ReplicaA})
 		}))
 		equal("leaderCompleteness", leaderCompleteness(r, g), forAll(g.Chosen.End(), func(o Offset) bool {
 			return g.ChosenIn.At(o).Epoch > r.Election.Epoch || equalThrough(&r.Log, &g.Chosen, o)

@@ -49,6 +49,7 @@ var Constants = inReleasedOrder([]Constant{
 	subset("damaged", "replicas that may lose records", func(m *Model) *Set { return &m.Damaged }),
 	choice("any-in-flight", func(m *Model) *bool { return &m.AnyInFlight }),
 	choice("sets", func(m *Model) *bool { return &m.Sets }),
+	longestLog(),
 })
 
 // declaredConstants returns a constant for each switch and each budget.
@@ -183,7 +184,7 @@ func (m *Model) Check() error {
 			return fmt.Errorf("%s may stand in epoch %d, but the voters are %s", who, i+1, m.standing())
 		}
 	}
-	return cmp.Or(m.checkBudgets(), m.checkStart())
+	return cmp.Or(m.checkBudgets(), m.checkStart(), m.checkRounds())
 }
 
 // parseSet parses a subset of the first n replicas, written as "A,B", "all" or "none".

@@ -184,6 +184,8 @@ var (
 	PropertiesOfKIPs = contract.PropSet{}
 	// NeedBeginning holds those that may be false in a run whose beginning is unknown.
 	NeedBeginning = contract.PropSet{}
+	// NeedRealOrder holds those that a search by rounds cannot decide.
+	NeedRealOrder = contract.PropSet{}.With(6).With(12)
 )
 
 // snapshotFormulas is the number of those that violatedBySnapshot evaluates.

@@ -142,7 +142,7 @@ func becauseOf(p contract.Props, r *Replica, g *Ghost, say func(string, ...any))
 				continue
 			}
 			say("in the log %s of %s, epoch %d begins at offset %d, which is not where its leader began it", r.Log.String(), r.ID, run.Epoch, end-Offset(run.Count))
-			for _, s := range g.Starts.all() {
+			for _, s := range g.Starts.All() {
 				if s.Epoch == run.Epoch {
 					say("%s began epoch %d at offset %d, after epoch %d", s.Leader, s.Epoch, s.Offset, s.Previous)
 				}
@@ -202,7 +202,7 @@ func becauseOfTwo(p contract.Props, a, b *Replica, say func(string, ...any)) {
 func becauseOfStep(p contract.Props, old, now *Replica, before *Ghost, say func(string, ...any)) {
 	switch p {
 	case ElectionSafety:
-		for _, s := range before.Starts.all() {
+		for _, s := range before.Starts.All() {
 			if now.Role == Leader && old.Role != Leader && s.Epoch == now.Election.Epoch && s.Leader != now.ID {
 				say("%s leads epoch %d, which %s has already led", now.ID, s.Epoch, s.Leader)
 			}

@@ -30,8 +30,8 @@ func (g *Ghost) NoteStarts(r *Replica) {
 }
 
 func (g *Ghost) noteStart(e EpochStart) {
-	if !slices.ContainsFunc(g.Starts.all(), func(s EpochStart) bool { return s.Epoch == e.Epoch }) {
-		g.Starts.add(e)
+	if !slices.ContainsFunc(g.Starts.All(), func(s EpochStart) bool { return s.Epoch == e.Epoch }) {
+		g.Starts.Add(e)
 	}
 }
 

@@ -27,13 +27,18 @@ const (
 
 // Shrink returns the edges of a behaviour that violates the property and is no longer than the given behaviour. It
 // validates every step by replaying it. The result is deterministic.
-func Shrink(spec *Erased, property int, edges []uint32) (_ []uint32, err error) {
+func Shrink(spec *Erased, property int, edges []uint32) ([]uint32, error) {
+	return shrinkWithin(spec, property, edges, maxNearbyStates)
+}
+
+// shrinkWithin is Shrink with a limit on the states that are searched for a shorter path.
+func shrinkWithin(spec *Erased, property int, edges []uint32, near int) (_ []uint32, err error) {
 	defer Recover(&err)
 	w, err := NewWalker(spec, &Options{SkipValidation: true})
 	if err != nil {
 		return nil, err
 	}
-	z := &shrinker{w: w, property: property, near: maxNearbyStates, steps: maxReplayedSteps}
+	z := &shrinker{w: w, property: property, near: near, steps: maxReplayedSteps}
 	edges, err = z.shortcut(edges)
 	if err != nil {
 		return nil, err

@@ -21,6 +21,8 @@ type property struct {
 	Reads []*field
 	// NeedsBeginning is set if it may be false in a run whose beginning is unknown.
 	NeedsBeginning bool
+	// NeedsRealOrder is set if it relates several replicas, and is not known to survive sorting a behaviour by epoch.
+	NeedsRealOrder bool
 	OfKIP, IsMore  bool
 }
 
@@ -60,8 +62,8 @@ func (p *protocol) readProperty(d directive) {
 	for option := range strings.FieldsSeq(d.text) {
 		if guard, restates := strings.CutPrefix(option, "restates="); restates {
 			q.Restates = guard
-		} else if q.options[option] = true; !slices.Contains([]string{"resumable", "leaders", "observed", "symmetric"}, option) {
-			p.refuse(d, "there is no option %q: use restates=GUARD, resumable, leaders, observed or symmetric", option)
+		} else if q.options[option] = true; !slices.Contains([]string{"resumable", "leaders", "observed", "symmetric", "sorted"}, option) {
+			p.refuse(d, "there is no option %q: use restates=GUARD, resumable, leaders, observed, symmetric or sorted", option)
 		}
 	}
 	p.Properties = append(p.Properties, q)
@@ -110,6 +112,8 @@ func (p *protocol) readFormula(q *property, fn *ast.FuncDecl) {
 	if q.Kind != "Sometimes" {
 		p.readReads(q, fn)
 		q.NeedsBeginning = q.NeedsBeginning || slices.Contains(names, "g") && !q.options["resumable"]
+		relatesReplicas := slices.Contains(names, "g") || f.Scope == "pair" || f.Scope == "history"
+		q.NeedsRealOrder = q.NeedsRealOrder || relatesReplicas && !q.options["sorted"]
 	}
 }
 

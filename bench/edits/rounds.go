@@ -1,0 +1,225 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"testing/fstest"
+
+	"github.com/quorate/quorate/bench/edits/on"
+	"github.com/quorate/quorate/checker"
+	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/checker/gate"
+	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/checker/simulate"
+	"github.com/quorate/quorate/spec"
+	"github.com/quorate/quorate/spec/kraft"
+)
+
+// This file tests the search by rounds against an oracle that shares none of its code: bounded searches and random walks of
+// the plain System. Where those find a violation within the bounds of the model rounds, that model must not hold.
+
+const (
+	roundsEdits = 300
+	// oracleStates limits each bounded search, and oracleWalks the behaviours of each walk.
+	oracleStates = 100_000
+	oracleWalks  = 400
+)
+
+// electionAndCommit has the files whose code the model rounds runs.
+var electionAndCommit = subject{
+	"election", "spec/kraft", []string{"rules.go", "election.go", "fetch.go", "commit.go", "transition.go", "environment.go", "message.go"},
+	[]string{"LoseDisk", "RestoreOldDisk", "erase", "String", "startTransfer", "keepsQuorum"},
+}
+
+// The results of the search by rounds, and of its comparison.
+const (
+	roundsViolated = "violated"
+	roundsRefused  = "refused"
+	roundsFails    = "an action panics"
+	roundsHold     = "holds"
+	roundsFalsely  = "HOLDS FALSELY"
+)
+
+// comparison is the result for one change of the protocol.
+type comparison struct{ Result, Detail string }
+
+func isByRounds(m *module.Model) bool {
+	return slices.ContainsFunc(m.Values(), func(c module.Value) bool { return c.Name == "longest-log" && c.Value != "0" })
+}
+
+// compareRounds compares a sample of edits, and fails if one holds falsely. An interrupted run resumes.
+func (r *run) compareRounds(seed uint64) error {
+	s, all, err := electionAndCommit.edits()
+	if err != nil {
+		return err
+	}
+	r.edits = sample(all, roundsEdits, seed)
+	if err := r.build(s); err != nil {
+		return err
+	}
+	results := make([]comparison, len(r.edits))
+	err = r.each(len(r.edits), func(i int) (err error) {
+		results[i], err = cached(r, fmt.Sprint("edit-", i+1), func() (comparison, error) { return r.compareInChild(s, i) })
+		fmt.Printf("%s\t%s\t%s\n", r.edits[i].row(), results[i].Result, results[i].Detail)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	counts := map[string]int{}
+	for _, c := range results {
+		counts[c.Result]++
+	}
+	fmt.Printf("Of %d edits, %d are violated, %d refused, and %d panic. %d hold, and %d more hold falsely.\n", len(results),
+		counts[roundsViolated], counts[roundsRefused], counts[roundsFails], counts[roundsHold], counts[roundsFalsely])
+	if counts[roundsFalsely] > 0 {
+		return fmt.Errorf("the search by rounds lacks a condition")
+	}
+	return nil
+}
+
+// compareInChild runs edit i, and passes it the source that has only that edit.
+func (r *run) compareInChild(s *source, i int) (c comparison, err error) {
+	e, files := r.edits[i], fstest.MapFS{}
+	for name, text := range s.text {
+		if name == e.file {
+			text = text[:e.first] + " " + e.New + " " + text[e.last:]
+		}
+		files[name] = &fstest.MapFile{Data: []byte(text)}
+	}
+	in, err := json.Marshal(files)
+	if err != nil {
+		return c, err
+	}
+	cmd := exec.Command(r.program, "rounds")
+	cmd.Env, cmd.Stdin, cmd.Stderr = append(os.Environ(), "GOGC=300", fmt.Sprint(on.Variable, "=", i+1)), strings.NewReader(string(in)), os.Stderr
+	out, err := cmd.Output()
+	if err != nil {
+		return c, fmt.Errorf("%s: %w", e.row(), err)
+	}
+	return c, json.Unmarshal(out, &c)
+}
+
+func roundsChild() error {
+	var files fstest.MapFS
+	if err := json.NewDecoder(os.Stdin).Decode(&files); err != nil {
+		return err
+	}
+	kraft.Source = files
+	c, err := compareWithOracle(module.Variant{}, kraft.Variant{}, "all")
+	if err != nil {
+		return err
+	}
+	return json.NewEncoder(os.Stdout).Encode(c)
+}
+
+// compareWithOracle searches a variant, which is given in both forms, by rounds. preVote is the value of that constant. Logs of one
+// record are much faster, and have a part of the behaviours of longer ones. So logs of two are searched only if the oracle objects.
+func compareWithOracle(named module.Variant, v kraft.Variant, preVote string) (comparison, error) {
+	c, err := byRounds("rounds-short", named, preVote)
+	if err != nil || c.Result != roundsHold {
+		return c, err
+	}
+	objection, err := oracle(v, preVote)
+	if err != nil || objection == "" {
+		return c, err
+	}
+	if c, err = byRounds("rounds", named, preVote); c.Result == roundsHold {
+		c = comparison{roundsFalsely, objection}
+	}
+	return c, err
+}
+
+func byRounds(name string, v module.Variant, preVote string) (comparison, error) {
+	listed, _ := spec.Module().ModelNamed(name)
+	model, err := listed.Set(module.Settings("pre-vote=" + preVote))
+	if err != nil {
+		return comparison{}, err
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), 5*longest)
+	defer cancel()
+	switch r, err := gate.Of(model).Run(v, checker.Options{Context: ctx, Mem: 2 << 30}, true); {
+	case err != nil:
+		first, _, _ := strings.Cut(err.Error(), "\n")
+		return comparison{roundsFails, first}, nil
+	case r.Status == checker.Violated:
+		return comparison{roundsViolated, fmt.Sprint(r.Violations[0].Property, " in ", name)}, nil
+	case r.Status != checker.Holds:
+		return comparison{roundsRefused, cmp.Or(r.Refusal(), "a limit has ended the search: "+r.LimitedBy)}, nil
+	default:
+		return comparison{roundsHold, strings.Join(r.Rounds.Refusals, "; ")}, nil
+	}
+}
+
+// oracleSettings has the constants of the oracle's models. Each has three voters, and only a part of the behaviours of rounds.
+var oracleSettings = []string{
+	"epochs=2 in-flight=2 crashes=1",
+	"epochs=2 immediate=all crashes=1 records=1 resignations=1",
+	"epochs=4 immediate=all stand=A/C/A/C",
+	"epochs=6 immediate=all records=2 crashes=4 resignations=2",
+	"epochs=5 immediate=Vote,BeginQuorumEpoch in-flight=3 records=2 crashes=3 resignations=2",
+	"epochs=5 immediate=Fetch in-flight=4 records=2 crashes=3 resignations=2",
+	"epochs=4 in-flight=6 records=2 crashes=2 resignations=2",
+}
+
+// oracle returns a violation of a guarantee that rounds decide, or "". It searches the first three models, and walks through all.
+func oracle(v kraft.Variant, preVote string) (objection string, err error) {
+	var claimed []string
+	for i, p := range kraft.AllProperties {
+		if p.Kind != contract.Sometimes && !kraft.NeedRealOrder.Has(i) {
+			claimed = append(claimed, p.Name)
+		}
+	}
+	for i, settings := range oracleSettings {
+		m := &kraft.Model{Name: settings, Voters: 3, InFlight: 1}
+		for _, s := range module.Settings(settings + " pre-vote=" + preVote) {
+			if err := m.Set(s.Name, s.Value); err != nil {
+				return "", err
+			}
+		}
+		run := spec.Subject(shortLogs{kraft.NewSystem(m, v)})
+		if i < 3 {
+			r, err := run.Run(checker.Options{Workers: 1, MaxDistinct: oracleStates, Properties: claimed, SkipValidation: true})
+			if err != nil || len(r.Violations) > 0 {
+				return objectionOf(err, m, func() string { return r.Violations[0].Property }), nil
+			}
+		}
+		walked, err := run.Simulate(simulate.Options{
+			Workers: 1, Seed: 1, Behaviours: oracleWalks, Depth: 150, Properties: claimed, Raw: true, SkipValidation: true,
+			Weights: map[string]float64{"Drop": 0.3, "Crash": 0.3, "Resign": 0.3},
+		})
+		if err != nil || len(walked.Violations) > 0 {
+			return objectionOf(err, m, func() string { return walked.Violations[0].Property }), nil
+		}
+	}
+	return "", nil
+}
+
+// objectionOf describes a violation or, if err is not nil, the panic of an action.
+func objectionOf(err error, m *kraft.Model, property func() string) string {
+	if err != nil {
+		return oneLine(err.Error())
+	}
+	return property() + " with " + m.Name
+}
+
+// shortLogs is a System whose logs have at most two records.
+type shortLogs struct{ *kraft.System }
+
+func (s shortLogs) Local(r *kraft.Replica, b contract.Budget, out *kraft.Steps) {
+	s.System.Local(r, b, out)
+	out.List = slices.DeleteFunc(out.List, isTooLong)
+}
+
+func (s shortLogs) Deliver(r *kraft.Replica, m *kraft.Msg, out *kraft.Steps) {
+	s.System.Deliver(r, m, out)
+	out.List = slices.DeleteFunc(out.List, isTooLong)
+}
+
+func isTooLong(step contract.Step[kraft.Replica, kraft.Msg]) bool { return step.Next.Log.End() > 2 }

@@ -1,0 +1,127 @@
+package rounds
+
+import (
+	"fmt"
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/internal/shared/overlay"
+	"github.com/quorate/quorate/internal/shared/testlevel"
+	"github.com/quorate/quorate/spec/kraft"
+)
+
+// edit is a change of the actions that no rule can express. code is inserted before the text at, and EDIT in it stands for the
+// condition that the edit is switched on.
+type edit struct {
+	name, file, at, code string
+	settings             map[string]string
+	verdict              string
+}
+
+const (
+	stand = "leaveRole(r); r.Role = Candidate; c.elect(r, Election{Epoch: r.Election.Epoch + 1, Voted: r.ID}); r.Granted = SetOf(r.ID)"
+
+	inTransition = "	switch {\n	case c.Require(NewerEpoch, e > r.Election.Epoch):"
+	inLearn      = "	if !c.Require(NotStale, m.Epoch >= r.Election.Epoch) || m.Error == UnknownLeaderEpoch {"
+	inTally      = "	tallies := r.Role == Candidate"
+)
+
+var edits = []edit{
+	// These are unsafe, and hold if the audit lacks some condition.
+	{
+		name: "a response names its sender as the leader", file: "message.go", at: "	return Msg{\n		Kind: m.Kind, Response: true",
+		code:    "if EDIT { named := *r; named.Election.Leader = m.Dst; r = &named }",
+		verdict: "refused: HandleVoteRequest names a leader that its replica does not know",
+	},
+	{
+		name: "a refusal of the same epoch counts as newer", file: "transition.go", at: inTransition,
+		code:    "if EDIT && (leader == Nobody || leader == r.ID) { c.becomeUnattached(r, e); return }",
+		verdict: "violates ",
+	},
+	{
+		name: "a replica follows a leader that is not named", file: "transition.go", at: inTransition,
+		code:    "if EDIT && e == r.Election.Epoch { if leader == Nobody && c.Rules.Follows(r) { c.becomeFollower(r, e, leader) }; return }",
+		verdict: "violates RoleFieldsClear",
+	},
+	{
+		name: "UNKNOWN_LEADER_EPOCH lowers the epoch", file: "transition.go", at: inLearn,
+		code:     "if EDIT && m.Error == UnknownLeaderEpoch && m.Epoch < r.Election.Epoch { c.becomeUnattached(r, m.Epoch); return false }",
+		settings: map[string]string{"bootstrap": "true"},
+		verdict:  "refused: HandleFetchResponse returns to an earlier epoch",
+	},
+	{
+		name: "a diverging response makes a candidate", file: "fetch.go", at: "	switch {\n	case c.Require(FetchDiverges",
+		code:    "if EDIT && m.Diverging { " + stand + ".With(m.Src); return true }",
+		verdict: "refused: HandleFetchResponse enters another epoch than that of its message",
+	},
+	{
+		name: "a candidate counts the vote of its former leader", file: "election.go",
+		at:      "	c.elect(r, Election{Epoch: r.Election.Epoch + 1, Voted: r.ID})\n",
+		code:    "if was := r.Election.Leader; EDIT && was != Nobody { defer func() { r.Granted = r.Granted.With(was) }() }",
+		verdict: "refused: BecomeCandidate takes a replica that is Prospective to the next epoch in a way that its rest cannot",
+	},
+	{
+		name: "a pre-vote of epoch 0 sets the high watermark", file: "election.go", at: inTally,
+		code:    "if EDIT && m.Epoch == 0 && m.Granted { r.HighWatermark = 0 }",
+		verdict: "refused: HandleVoteResponse has an effect in epoch 0",
+	},
+	{
+		name: "two pre-votes erase the vote", file: "election.go", at: "	granted := c.Require(VoteAllowed",
+		code:    "if EDIT && r.Role == Prospective && r.Granted.Len() == 2 && !m.PreVote { r.Election.Voted = Nobody }",
+		verdict: "violates ElectionSafety",
+	},
+	{
+		name: "a restart counts", file: "environment.go", at: "	if last := r.Log.LastEpoch(); r.Stored.Epoch < last {",
+		code:    "if EDIT { r.FormerEnd++ }",
+		verdict: "refused: the variable FormerEnd takes more than 8 values",
+	},
+
+	// These are harmless.
+	{
+		name: "a leader notes who has answered its announcement", file: "election.go", at: "	if c.Require(FromReader,",
+		code:    "if EDIT && r.Role == Leader { r.End[m.Src.Index()] = max(r.End[m.Src.Index()], 0) }",
+		verdict: "holds [HandleBeginQuorumEpochResponse does more than a rumour to a replica that is Leader]",
+	},
+	{
+		name: "a candidate gives up at a refused vote", file: "election.go", at: inTally,
+		code:    "if EDIT && r.Role == Candidate && !m.PreVote && !m.Granted { leaveRole(r); r.Role = Unattached; return true }",
+		verdict: "holds [HandleVoteResponse does more than a rumour to a replica that is Candidate]",
+	},
+}
+
+// switchOn is set in the program that TestEdits builds.
+var switchOn func(edit int)
+
+// TestEdits builds these tests again with all edits in the source, and runs itself there.
+func TestEdits(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
+	if switchOn != nil {
+		for i, e := range edits {
+			t.Run(e.name, func(t *testing.T) {
+				switchOn(i + 1)
+				assert.Contains(t, verdictOf(search(t, short(t, e.settings), kraft.Variant{})), e.verdict)
+			})
+		}
+		return
+	}
+	const root = "../../.."
+	files := overlay.Files{
+		"spec/kraft/edit.go": "package kraft\nvar Edit int\n",
+		"spec/internal/rounds/switch_test.go": "package rounds\nimport \"github.com/quorate/quorate/spec/kraft\"\n" +
+			"func init() { switchOn = func(edit int) { kraft.Edit = edit } }\n",
+	}
+	for i, e := range edits {
+		code := strings.ReplaceAll(e.code, "EDIT", fmt.Sprint("Edit == ", i+1))
+		require.NoError(t, files.Replace(root, "spec/kraft/"+e.file, e.at, code+"\n"+e.at), e.name)
+	}
+	path, err := files.Write(root, t.TempDir())
+	require.NoError(t, err)
+	out, err := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-overlay", path, "-v", "-run", "^TestEdits$", ".").CombinedOutput()
+	require.NoError(t, err, "%s", out)
+	assert.Contains(t, string(out), "--- PASS: TestEdits/a_restart_counts")
+	t.Logf("%s", out)
+}

@@ -1,0 +1,101 @@
+package rounds
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/spec/kraft"
+)
+
+// Subject returns a model with LongestLog, under a variant of the protocol.
+func Subject(m *kraft.Model, v kraft.Variant) module.Subject {
+	return module.InRounds(newModel(m, v), func() contract.Round[kraft.Replica, kraft.Msg, history] {
+		return newRound(m, v, form{replaced: allClasses})
+	})
+}
+
+// maxSnapshots leaves room in a replica for one more snapshot. A bug may make them pile up.
+const maxSnapshots = 2
+
+type step = contract.Step[kraft.Replica, kraft.Msg]
+
+// model is a kraft.System with a limit on logs, and none on the budgets that it has.
+type model struct {
+	*kraft.System
+	info contract.Info
+	// budgets lists those, after 0 for the free steps.
+	budgets                  []contract.Budget
+	logBound, snapshotsBound contract.Bound
+}
+
+func newModel(m *kraft.Model, v kraft.Variant) *model {
+	s := &model{System: kraft.NewSystem(m, v)}
+	s.info = *s.System.Info()
+	for b, budget := range s.info.Budgets {
+		if b == 0 || budget.Limit > 0 {
+			s.budgets = append(s.budgets, contract.Budget(b))
+		}
+	}
+	s.logBound = contract.Bound(len(s.info.Bounds))
+	s.snapshotsBound = s.logBound + 1
+	s.info.Bounds = append(slices.Clone(s.info.Bounds), "longest log", "two snapshots at a replica")
+	s.info.Budgets, s.info.Former, s.info.Rounds = nil, nil, true
+	return s
+}
+
+// Info implements contract.System.
+func (s *model) Info() *contract.Info { return &s.info }
+
+// Local implements contract.System.
+func (s *model) Local(r *kraft.Replica, _ contract.Budget, out *kraft.Steps) {
+	for _, b := range s.budgets {
+		s.System.Local(r, b, out)
+	}
+	s.limit(out)
+}
+
+// Deliver implements contract.System.
+func (s *model) Deliver(r *kraft.Replica, m *kraft.Msg, out *kraft.Steps) {
+	s.System.Deliver(r, m, out)
+	s.limit(out)
+}
+
+// limit removes the steps that exceed a bound.
+func (s *model) limit(out *kraft.Steps) {
+	keepSteps(out, func(step *step) bool {
+		switch {
+		case step.Next.Log.End() > kraft.Offset(s.Model().LongestLog):
+			out.Stopped(s.logBound)
+		case len(step.Next.Snapshots.All()) > maxSnapshots:
+			out.Stopped(s.snapshotsBound)
+		default:
+			return true
+		}
+		return false
+	})
+}
+
+// Network implements contract.System.
+func (s *model) Network(m *kraft.Msg, out *contract.Fates[kraft.Msg]) {
+	s.System.Network(m, out)
+	out.List = slices.DeleteFunc(out.List, func(f contract.Fate[kraft.Msg]) bool { return !slices.Contains(s.budgets, f.Budget) })
+	for i := range out.List {
+		out.List[i].Budget = 0
+	}
+}
+
+// keepSteps removes the steps that keep rejects. Unlike slices.DeleteFunc, it lets keep change a step, and copies none for it.
+func keepSteps(out *kraft.Steps, keep func(*step) bool) {
+	kept := 0
+	for i := range out.List {
+		if !keep(&out.List[i]) {
+			continue
+		}
+		if kept < i {
+			out.List[kept] = out.List[i]
+		}
+		kept++
+	}
+	out.List = out.List[:kept]
+}

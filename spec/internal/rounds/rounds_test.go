@@ -1,0 +1,213 @@
+package rounds
+
+import (
+	"context"
+	"fmt"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/checker"
+	"github.com/quorate/quorate/internal/shared/testlevel"
+	"github.com/quorate/quorate/spec/kraft"
+	"github.com/quorate/quorate/spec/kraft/models"
+)
+
+// short returns the model rounds-short with some constants changed.
+func short(t *testing.T, settings map[string]string) *kraft.Model {
+	listed, ok := models.ModelNamed("rounds-short")
+	require.True(t, ok)
+	m := *listed
+	for name, value := range settings {
+		require.NoError(t, m.Set(name, value))
+	}
+	require.NoError(t, m.Check())
+	return &m
+}
+
+func search(t *testing.T, m *kraft.Model, v kraft.Variant) *checker.Result {
+	r, err := Subject(m, v).Run(checker.Options{Symmetry: true})
+	require.NoError(t, err)
+	return r
+}
+
+// verdictOf returns the first property that is violated, the reason of a refusal, or "holds" with the reasons of faster attempts.
+func verdictOf(r *checker.Result) string {
+	switch {
+	case r.Status == checker.Violated:
+		return "violates " + r.Violations[0].Property
+	case r.Refusal() != "":
+		return "refused: " + r.Refusal()
+	}
+	return fmt.Sprint(r.Status, " ", r.Rounds.Refusals)
+}
+
+func withRules(override func(*kraft.Rules)) kraft.Variant {
+	return kraft.Variant{Mutation: &kraft.Mutation{Override: override}}
+}
+
+// alsoGrants returns a variant in which a voter that has not voted also grants some further requests.
+func alsoGrants(is func(r *kraft.Replica, m *kraft.Msg) bool) kraft.Variant {
+	return withRules(func(rules *kraft.Rules) {
+		clean := rules.MayGrant
+		rules.MayGrant = func(c *kraft.Ctx, r *kraft.Replica, m *kraft.Msg) bool {
+			return clean(c, r, m) || r.Role == kraft.Unattached && r.Election.Voted == kraft.Nobody && is(r, m)
+		}
+	})
+}
+
+func TestSpecificationHolds(t *testing.T) {
+	m := short(t, nil)
+	r := search(t, m, kraft.Variant{})
+	assert.Equal(t, "holds []", verdictOf(r))
+	pin, _ := m.Pin()
+	assert.Equal(t, pin.Distinct, r.Distinct)
+	assert.Subset(t, r.Rounds.Unchecked, []string{"LinearizableRead", "HwSound"})
+	for _, p := range r.Properties {
+		assert.NotContains(t, r.Rounds.Unchecked, p.Name, "it has no verdict")
+	}
+}
+
+func TestOtherConstantsHold(t *testing.T) {
+	testlevel.Require(t, testlevel.Release)
+	for _, settings := range []map[string]string{
+		{"late": "1", "pre-vote": "none", "crashes": "0", "resignations": "0"}, {"pre-vote": "A,B"}, {"queue": "true", "records": "1"},
+		{"stays-down": "true"}, {"check-quorum": "true"}, {"omits-leader": "true"}, {"bootstrap": "true"}, {"park": "true"},
+		{"pipeline": "true"}, {"slow-flush": "true"}, {"voters": "1"}, {"voters": "2", "observers": "1"},
+	} {
+		assert.Equal(t, "holds []", verdictOf(search(t, short(t, settings), kraft.Variant{})), settings)
+	}
+}
+
+func TestSymmetryKeepsTheCount(t *testing.T) {
+	m := short(t, map[string]string{"voters": "2"})
+	full, err := Subject(m, kraft.Variant{}).Run(checker.Options{})
+	require.NoError(t, err)
+	require.Equal(t, checker.Holds, full.Status)
+	assert.Equal(t, full.Distinct, search(t, m, kraft.Variant{}).Distinct)
+}
+
+func TestCounterexampleIsABehaviourOfTheModel(t *testing.T) {
+	mutation, _ := models.MutationNamed("KAFKA-12619")
+	r := search(t, short(t, nil), kraft.Variant{Mutation: mutation})
+	require.Equal(t, "violates CommittedStable", verdictOf(r))
+	assert.Equal(t, 4, r.Rounds.Searched)
+	trace := r.Violations[0].Trace
+	assert.Less(t, len(trace), 60)
+	assert.Contains(t, trace[1].Sentence, "asks around whether it would be elected", "the pre-votes are back")
+	assert.Contains(t, trace[len(trace)-1].Sentence, "leads epoch 4")
+}
+
+// TestUnsafeRules has the unsafe variants that hold if the audit lacks some condition. edits_test.go has further ones.
+func TestUnsafeRules(t *testing.T) {
+	for _, c := range []struct {
+		name     string
+		variant  kraft.Variant
+		settings map[string]string
+		verdict  string
+	}{
+		{
+			name:    "pre-votes count as votes",
+			variant: kraft.Variant{DropAction: kraft.ActionBecomeLeader, DropGuard: kraft.IsCandidate},
+			verdict: "refused: BecomeLeader ",
+		},
+		{
+			name:    "any replica claims to have led",
+			variant: kraft.Variant{DropAction: kraft.ActionSendEndQuorumEpoch, DropGuard: kraft.IsResigned},
+			verdict: "refused: SendEndQuorumEpoch names a leader that its replica does not know",
+		},
+		{
+			name: "the first election needs no majority",
+			variant: withRules(func(rules *kraft.Rules) {
+				clean := rules.VotesSuffice
+				rules.VotesSuffice = func(c *kraft.Ctx, r *kraft.Replica) bool { return clean(c, r) || r.Election.Epoch == 1 }
+			}),
+			verdict: "refused: BecomeLeader depends on the values of epochs",
+		},
+		{
+			name:    "the writer of a voter's last record gets its vote",
+			variant: alsoGrants(func(r *kraft.Replica, m *kraft.Msg) bool { return r.Log.LastRun().Origin == m.Src }),
+			verdict: "refused: HandleVoteRequest depends on who wrote a record of an earlier epoch",
+		},
+		{
+			name:     "a candidate with a record of the previous epoch gets any vote",
+			variant:  alsoGrants(func(_ *kraft.Replica, m *kraft.Msg) bool { return m.LastEpoch > 0 && m.LastEpoch == m.Epoch-1 }),
+			settings: map[string]string{"longest-log": "2", "records": "1", "crashes": "0", "resignations": "0", "pre-vote": "none"},
+			verdict:  "refused: HandleVoteRequest depends on the values of epochs",
+		},
+		{
+			name:    "nothing is committed",
+			variant: kraft.Variant{DropAction: kraft.ActionHandleFetchResponse, DropGuard: kraft.FetchDiverges},
+			verdict: "refused: the goal HighWatermarkPastLeaderChange is never reached",
+		},
+		{
+			name: "only B takes a stale response",
+			variant: withRules(func(rules *kraft.Rules) {
+				rules.TakesLate = func(r *kraft.Replica, m *kraft.Msg) bool {
+					return r.ID == kraft.ReplicaB && m.Error == kraft.NoErrorCode && m.Epoch < r.Election.Epoch
+				}
+			}),
+			verdict: "refused: HandleFetchResponse lets a message of another epoch affect a replica",
+		},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			if c.settings != nil {
+				testlevel.Require(t, testlevel.Merge)
+			}
+			assert.Contains(t, verdictOf(search(t, short(t, c.settings), c.variant)), c.verdict)
+		})
+	}
+}
+
+func TestAsymmetricRuleIsSearchedWithoutSymmetry(t *testing.T) {
+	onlyA := withRules(func(rules *kraft.Rules) {
+		rules.MayAbandon = func(r *kraft.Replica) bool { return r.Role == kraft.Prospective && r.ID == kraft.ReplicaA }
+	})
+	r := search(t, short(t, map[string]string{"voters": "2"}), onlyA)
+	assert.Equal(t, "holds [AbandonPreVote depends on the names of replicas]", verdictOf(r))
+	assert.Equal(t, 1, r.Symmetry)
+}
+
+func TestOnePropertyRestsOnAll(t *testing.T) {
+	mutation, _ := models.MutationNamed("KAFKA-12619")
+	subject := Subject(short(t, map[string]string{"pre-vote": "none", "crashes": "0", "resignations": "0"}), kraft.Variant{Mutation: mutation})
+	r, err := subject.Run(checker.Options{Symmetry: true, Properties: []string{"MonotonicEpoch"}})
+	require.NoError(t, err)
+	assert.Contains(t, r.Refusal(), "the method rests on all guarantees")
+	assert.Equal(t, "open", r.Properties[0].Verdict)
+
+	_, err = subject.Run(checker.Options{Properties: []string{"HwSound"}})
+	assert.ErrorContains(t, err, "cannot decide HwSound")
+}
+
+func TestLimitIsNoPass(t *testing.T) {
+	canceled, cancel := context.WithCancel(t.Context())
+	cancel()
+	for limit, opt := range map[string]checker.Options{"canceled": {Context: canceled}, "states": {MaxDistinct: 1000}} {
+		r, err := Subject(short(t, nil), kraft.Variant{}).Run(opt)
+		require.NoError(t, err)
+		assert.Equal(t, checker.Limit, r.Status)
+		assert.Equal(t, limit, r.LimitedBy)
+	}
+}
+
+func TestConstantsThatCannotBeSorted(t *testing.T) {
+	for name, value := range map[string]string{
+		"reads": "1", "lost-disks": "1", "lost-records": "1", "stand": "A/B/C/A/B/C", "immediate": "Vote", "skips-epochs": "true",
+		"settles": "true", "epochs": "3",
+	} {
+		m := short(t, nil)
+		require.NoError(t, m.Set(name, value))
+		assert.ErrorContains(t, m.Check(), "longest-log cannot be used with "+name)
+	}
+}
+
+func TestOrdersAreAllMerges(t *testing.T) {
+	seen := map[order]bool{}
+	eachOrder(order{}, 1, 3, 3, func(o order) {
+		seen[o] = true
+		assert.Equal(t, upTo(kraft.Epoch(count(o.replica|o.message))), o.replica|o.message, "it has no gap")
+	})
+	assert.Len(t, seen, 63, "the third central Delannoy number")
+}
