@@ -64,7 +64,10 @@ func TestLastScreen(t *testing.T) {
 	assert.Regexp(t, `(?m)^all five .* [1-9][\d,]+$`, screen)
 	text := strings.Join(strings.Fields(screen), " ")
 	assert.Contains(t, text, "abstract log")
-	assert.Regexp(t, `^check: all pass. Election and commit .* plainest model, in all [\d,]{14,} states. It has 3 voters`, text)
+	assert.Regexp(t, `The model plain has longer logs, and no shortcut either: [\d,]{14,} states, with 3 voters`, text)
+	assert.Contains(t, text, "check: all pass. With three voters, make check exhausts elections and commits for any number of epochs, "+
+		"crashes and resignations, with every order and loss of messages (one at a time on each connection), as long as no log exceeds "+
+		"two records, counting the one that each leader writes first. That model sets only pre-vote, crashes, records and resignations")
 	assert.Regexp(t, `Of the \d+ with three or more voters, \d+ deliver some requests and their responses in one step, \d+ limit`, text)
 	assert.Contains(t, text, "No correct code reaches Wrong")
 	assert.Contains(t, text, "Not reached: - Rare: two things meet - Late: it comes last")
@@ -124,4 +127,18 @@ func TestLastScreenRefusesAnUnsupportedSentence(t *testing.T) {
 	assert.ErrorContains(t, writeGuarantees(io.Discard, withoutPlain), "plain was not explored")
 	_, err := guarantee{theorems: "VoteOnce"}.sentence(nil)
 	assert.ErrorContains(t, err, "no theorem VoteOnce")
+}
+
+func TestLastScreenClaimsOnlyWhatWasExhausted(t *testing.T) {
+	g := passedGate("")
+	refuse := func(model string) {
+		g.Results[model] = &checker.Result{
+			Status: checker.Limit, LimitedBy: report.Refused, Rounds: &report.Rounds{Refusals: []string{"LeaveResigned skips an epoch"}},
+		}
+	}
+	refuse("rounds")
+	assert.Regexp(t, `^The search by rounds has refused the model rounds: LeaveResigned skips an epoch.* no log exceeds one record,`, roundsText(g))
+	refuse("rounds-short")
+	assert.Contains(t, roundsText(g), "without shortcuts in only 2 epochs")
+	assert.NotContains(t, roundsText(g), "any number")
 }
