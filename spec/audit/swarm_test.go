@@ -60,7 +60,7 @@ func TestSwarmsSetEveryConstant(t *testing.T) {
 		require.True(t, ok, m.Name)
 		settings := module.Settings(strings.Join(slices.Concat(m.Swarm.Features...), " "))
 		for _, v := range base.Values() {
-			if v.Name == "sets" { // it selects an engine, and a swarm only walks
+			if v.Name == "sets" || v.Name == "longest-log" { // each selects an engine, and a swarm only walks
 				continue
 			}
 			set := slices.ContainsFunc(settings, func(s module.Setting) bool { return s.Name == v.Name })
