@@ -109,6 +109,10 @@ var mistakes = map[string]func(*owner){
 	"format most voters anew": formatMostVoters,
 }
 
+// mistakesWithDirectories counts the mistakes that docs/repair.md describes instead: another node's directory, a backup, and
+// voters that are formatted again.
+const mistakesWithDirectories = 3
+
 func TestOperatorMistakes(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {
@@ -120,7 +124,7 @@ func TestOperatorMistakes(t *testing.T) {
 	section, _, _ = strings.Cut(section, "\n#")
 	lines := regexp.MustCompile(`(?m)^\| ([^|]+) \| [^|]+ \| [^|]+ \| [^|]+ \|$`).FindAllStringSubmatch(section, -1)
 	require.Equal(t, "never", lines[0][1])
-	require.NotEmpty(t, lines[1:])
+	require.Len(t, lines[1:], len(mistakes)-mistakesWithDirectories, "each test has its line")
 	for _, line := range lines[1:] {
 		found := false
 		for begins := range mistakes {
@@ -128,7 +132,7 @@ func TestOperatorMistakes(t *testing.T) {
 		}
 		require.True(t, found, "no test of %q", line[1])
 	}
-	for name, make := range mistakes { // those with a whole directory are in the table of docs/repair.md
+	for name, make := range mistakes {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			make(newOwner(t, 1, "1@127.0.0.1:1", "127.0.0.1:0"))

@@ -22,6 +22,8 @@ import (
 // waits before it proposes the command. If ctx ends during that time, the command is never executed.
 //
 // The command follows those that are pending in [Node.Submit]. Once Apply has returned, [Node.QueryStale] includes it.
+//
+// No call of a Node uses its context after it has returned, or its future has completed, so a web framework may then reuse that.
 func (n *Node) Apply(ctx context.Context, command []byte) (result []byte, err error) {
 	defer func() { n.failedWrites.note(err) }()
 	if err := checkSize(command); err != nil {
