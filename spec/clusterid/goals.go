@@ -7,7 +7,7 @@ import "github.com/quorate/quorate/checker/contract"
 func ReachedBy(a Action, arg int, old, now *Node) (reached contract.Props) {
 	switch a {
 	case Start:
-		reached |= StartedAfterFormat.If(now.Stage == Writing && now.Meta[metadataDir].Form == V1 && now.Meta[metadataDir].Dir > MaxDirs)
+		reached |= StartedAfterFormat.If(now.Stage == Writing && now.Meta[metadataDir].Form == ByFormat && now.Meta[metadataDir].Dir > MaxDirs)
 		reached |= StartRefused.If(now.Stage == Exited)
 		reached |= LearnedAtStart.If(now.Target != NoID && old.Meta[metadataDir].ID == NoID && old.Meta[dataDir].ID == NoID)
 		reached |= LogDiscarded.If(old.hasRecords() && !now.hasRecords())

@@ -11,8 +11,8 @@ func startTable(n *Node, r2 bool, r *Rules) (fatal bool, id ID) {
 	if r2 && n.Role == StaticVoter {
 		voter = false
 	}
-	hasID := func(m Meta) bool { return (m.Form == V1 || m.Form == V2) && m.ID != NoID }
-	bare := func(m Meta) bool { return m.Form == V2 && m.ID == NoID }
+	hasID := func(m Meta) bool { return (m.Form == ByFormat || m.Form == ByNode) && m.ID != NoID }
+	bare := func(m Meta) bool { return m.Form == ByNode && m.ID == NoID }
 	switch {
 	case meta.Form == VersionZero || data.Form == VersionZero: // row 12
 		return true, NoID

@@ -161,7 +161,7 @@ func each(inits ...func(*State, func())) func(*State, func()) {
 func formatted(r Role, id ID) func(*State, func()) {
 	return func(s *State, yield func()) {
 		n := Node{Role: r}
-		n.set(Meta{Form: V1, ID: id}, Meta{Form: V1, ID: id})
+		n.set(Meta{Form: ByFormat, ID: id}, Meta{Form: ByFormat, ID: id})
 		if r == DynamicVoter {
 			n.Zero, n.ZeroID = Yes, id
 		}
@@ -174,7 +174,7 @@ func formatted(r Role, id ID) func(*State, func()) {
 func everyStart(s *State, yield func()) {
 	forms := []Meta{
 		{}, {Form: Broken}, {Form: VersionZero}, {Form: WithoutID},
-		{Form: V1, ID: OfA}, {Form: V1, ID: OfB}, {Form: V2}, {Form: V2, ID: OfA}, {Form: V2, ID: OfB},
+		{Form: ByFormat, ID: OfA}, {Form: ByFormat, ID: OfB}, {Form: ByNode}, {Form: ByNode, ID: OfA}, {Form: ByNode, ID: OfB},
 	}
 	for r := Broker; r <= DynamicVoter; r++ {
 		for _, metadata := range forms {
@@ -202,7 +202,7 @@ func everyStart(s *State, yield func()) {
 func withOldLog(r Role) func(*State, func()) {
 	return func(s *State, yield func()) {
 		s.N[0] = Node{Role: r, Log: s.K[1].Log}
-		s.N[0].set(Meta{Form: V2}, Meta{Form: V2})
+		s.N[0].set(Meta{Form: ByNode}, Meta{Form: ByNode})
 		yield()
 	}
 }

@@ -140,7 +140,7 @@ var Mutations = []Mutation{
 		"cluster-id-start", "StartTable", 1, func(r *Rules) {
 			r.Treats = func(m Meta) Meta {
 				if m.Form == WithoutID {
-					return Meta{Form: V2}
+					return Meta{Form: ByNode}
 				}
 				return m
 			}

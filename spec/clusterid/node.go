@@ -85,8 +85,8 @@ func (n *Node) discard() {
 }
 
 // WriteMeta makes a node replace the meta.properties of a directory, at its start or after Adopt. Data directories are
-// written first, so the metadata directory has the new file only after all others were tried. V2 marks a file as the
-// node's own: kraftd writes version=2 only while it has no cluster id, and version=1 with one.
+// written first, so the metadata directory has the new file only after all others were tried. kraftd writes version=1
+// if the file has a cluster id, and otherwise version=2.
 func (x *Ctx) WriteMeta(n *Node, d int) bool {
 	if !x.Require(WriteMeta, IsWriting, n.Stage == Writing) ||
 		!x.Require(WriteMeta, IsOnline, n.online(d)) ||
@@ -103,7 +103,7 @@ func (x *Ctx) WriteMeta(n *Node, d int) bool {
 		n.Draws++
 		dir = n.Draws
 	}
-	n.Meta[d] = Meta{Form: V2, ID: x.Rules.WriteID(n, d), Dir: dir}
+	n.Meta[d] = Meta{Form: ByNode, ID: x.Rules.WriteID(n, d), Dir: dir}
 	return true
 }
 
@@ -316,7 +316,7 @@ func (x *Ctx) Timeout(n *Node) bool {
 
 // SecondProcess models a second process on the same directories that finds one of them empty.
 func (x *Ctx) SecondProcess(n *Node, d int) bool {
-	if n.Draws > 2 || n.Meta[d].Form != V2 ||
+	if n.Draws > 2 || n.Meta[d].Form != ByNode ||
 		!x.Require(SecondProcess, IsRunning, n.running()) ||
 		!x.Require(SecondProcess, NotLocked, !x.Rules.Locks) {
 		return false
@@ -394,7 +394,7 @@ func (x *Ctx) Format(n *Node, id ID) bool {
 	}
 	for d := range MaxDirs {
 		n.Draws++
-		n.Meta[d] = Meta{Form: V1, ID: id, Dir: n.Draws}
+		n.Meta[d] = Meta{Form: ByFormat, ID: id, Dir: n.Draws}
 		n.Disk[d] = n.Meta[d]
 	}
 	n.Ever, n.Lost = 0, No

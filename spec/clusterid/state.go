@@ -59,15 +59,15 @@ func idOf(k int) ID { return ID(k + 1) }
 type Form uint8
 
 // Values of Form. Broken, VersionZero (version 0 without an id) and WithoutID (version 1 without its required id)
-// are unusable. V1 is a file that format has written, which has a cluster id. V2 is one that the node has written itself, with
-// or without the id. KIP-1262 gives both of those version 2, and kraftd only the one without an id: the other gets version 1.
+// are unusable. ByFormat is a file that format has written, with a cluster id. ByNode is one that the node has written itself, with
+// or without the id. kraftd gives a file version 1 if it has an id, and otherwise version 2. KIP-1262 gives every ByNode file version 2.
 const (
 	Missing Form = iota
 	Broken
 	VersionZero
 	WithoutID
-	V1
-	V2
+	ByFormat
+	ByNode
 )
 
 var formNames = [...]string{"missing", "unreadable", "version 0 without id", "version 1 without id", "V1", "V2"}
@@ -80,7 +80,7 @@ type Meta struct {
 }
 
 // usable reports whether the file can be read.
-func (m Meta) usable() bool { return m.Form == V1 || m.Form == V2 }
+func (m Meta) usable() bool { return m.Form == ByFormat || m.Form == ByNode }
 
 // Kind is the type of a record.
 type Kind uint8

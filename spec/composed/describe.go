@@ -87,7 +87,7 @@ func (s *System) DescribeProcess(p *Process) []contract.Field {
 		fields.Add("scan", p.Scan.text(), p.Scan != Scan{})
 		fields.Add("source", s.info.ProcessName(int(p.Peer)-1), p.Peer != 0)
 		for d, m := range n.Meta {
-			t := fmt.Sprintf("V%d(%s, dir %d)", m.Form-clusterid.V1+1, m.ID, m.Dir)
+			t := fmt.Sprintf("V%d(%s, dir %d)", m.Form-clusterid.ByFormat+1, m.ID, m.Dir)
 			if m.Form == clusterid.Missing {
 				t = "missing"
 			}

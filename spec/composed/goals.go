@@ -20,7 +20,7 @@ func (s *System) goals(a Action, old, now *Process) contract.Props {
 	}
 	switch a {
 	case Action(kraft.ActionBecomeLeader):
-		reached |= NewcomerLeads.If(now.Node.Role == clusterid.Observer && now.Node.Disk[0].Form == clusterid.V2)
+		reached |= NewcomerLeads.If(now.Node.Role == clusterid.Observer && now.Node.Disk[0].Form == clusterid.ByNode)
 	case Action(kraft.ActionHandleFetchResponse):
 		reached |= JoinedOtherCluster.If(s.hasOtherID(now) && now.Log.End() > 0)
 	case Format:

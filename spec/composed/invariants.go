@@ -93,7 +93,7 @@ func (s *System) checkNode(p *Process, exposed *kraft.Log) (bad contract.Props) 
 		for d := range clusterid.MaxDirs {
 			bad |= PersistFirst.If(n.Disk[d].ID != n.Mem)
 		}
-		learned := n.Disk[0].Form == clusterid.V2 // format writes version 1
+		learned := n.Disk[0].Form == clusterid.ByNode
 		bad |= CommittedOnly.If(learned && !slices.Contains(committedIDs, n.Mem) && !s.hasOtherID(p))
 	}
 	bad |= NoCrossing.If(s.model.OtherCluster && crosses(p))

@@ -39,7 +39,7 @@ func (s *System) format(p *Process, out *stepList) {
 	next := *p
 	s.ids.Crash(&next.Node, 0)
 	for d := range clusterid.MaxDirs {
-		meta := clusterid.Meta{Form: clusterid.V1, ID: clusterid.OfA, Dir: p.Node.Meta[d].Dir}
+		meta := clusterid.Meta{Form: clusterid.ByFormat, ID: clusterid.OfA, Dir: p.Node.Meta[d].Dir}
 		next.Node.Meta[d], next.Node.Disk[d] = meta, meta
 	}
 	s.restartNode(&next)

@@ -117,9 +117,9 @@ func (s *System) begin(p *Process, i int) {
 // startedNode returns a running node that was formatted with an id, or has written its files without one.
 func startedNode(role clusterid.Role, id clusterid.ID) clusterid.Node {
 	n := clusterid.Node{Role: role, Endpoints: 1, Stage: clusterid.Known, Mem: id}
-	meta := clusterid.Meta{Form: clusterid.V1, ID: id}
+	meta := clusterid.Meta{Form: clusterid.ByFormat, ID: id}
 	if id == clusterid.NoID {
-		n.Stage, meta.Form = clusterid.Unknown, clusterid.V2
+		n.Stage, meta.Form = clusterid.Unknown, clusterid.ByNode
 	}
 	for d := range clusterid.MaxDirs {
 		n.Draws++

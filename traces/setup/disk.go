@@ -31,17 +31,17 @@ func (v *validator) meta(s *state, m event.Meta) (out clusterid.Meta) {
 	case event.Unreadable:
 		return clusterid.Meta{Form: clusterid.Broken}
 	case event.V0: // version 0 with an id is equivalent to version 1
-		out.Form = clusterid.V1
+		out.Form = clusterid.ByFormat
 		if m.Cluster == "" {
 			out.Form = clusterid.VersionZero
 		}
 	case event.V1:
-		out.Form = clusterid.V1
+		out.Form = clusterid.ByFormat
 		if m.Cluster == "" {
 			out.Form = clusterid.WithoutID
 		}
 	default:
-		out.Form = clusterid.V2
+		out.Form = clusterid.ByNode
 	}
 	out.ID = v.cluster(m.Cluster)
 	out.Dir = s.number(m.Directory)
@@ -77,7 +77,7 @@ func (s *state) drawn() {
 // metaText describes a meta.properties file.
 func (v *validator) metaText(s *state, m clusterid.Meta) string {
 	form := [...]string{"missing", "unreadable", "V0 without id", "V1 without id", "V1", "V2"}[m.Form]
-	if m.Form != clusterid.V1 && m.Form != clusterid.V2 {
+	if m.Form != clusterid.ByFormat && m.Form != clusterid.ByNode {
 		return form
 	}
 	name := ""
@@ -93,7 +93,7 @@ func (s *state) formatted() {
 		return // format records its own event for this
 	}
 	usable := func(m clusterid.Meta) uint8 {
-		if m.Form == clusterid.V1 || m.Form == clusterid.V2 {
+		if m.Form == clusterid.ByFormat || m.Form == clusterid.ByNode {
 			return max(s.c.FormatRun, 1)
 		}
 		return 0
@@ -168,8 +168,8 @@ func (v *validator) writeMeta(_ *node, s *state, e *event.Event) {
 	}
 	v.enabled(e, v.onNode(clusterid.WriteMeta, s, e.Dir, func(n *clusterid.Node) bool { return v.ids.WriteMeta(n, min(e.Dir, 1)) }))
 	s.drawn()
-	if e.Meta.Form == event.V1 && d.now.Form == clusterid.V2 && d.now.ID != clusterid.NoID {
-		d.now.Form = clusterid.V1 // with an id, the versions are equivalent, and Kafka reads only this one
+	if e.Meta.Form == event.V1 && d.now.Form == clusterid.ByNode && d.now.ID != clusterid.NoID {
+		d.now.Form = clusterid.ByFormat // with an id, the versions are equivalent, and Kafka reads only this one
 	}
 	was := v.metaText(s, d.now)
 	meta := v.meta(s, *e.Meta)

@@ -27,7 +27,7 @@ func (v *validator) step(n *node, s *state, e *event.Event) (r *refusal) {
 	take := v.actions()[e.Concern][e.Action]
 	need(take != nil, "the specification has no node action with this name")
 	if e.Concern == event.Bootstrap && len(s.dirs) == 0 && e.Action == "Start" {
-		s.dirs = []directory{{now: clusterid.Meta{Form: clusterid.V1}, known: false}}
+		s.dirs = []directory{{now: clusterid.Meta{Form: clusterid.ByFormat}, known: false}}
 	}
 	if e.Found != nil {
 		s.scans = e.Scans || e.Fatal != "" // today's rules refuse every start that the former did

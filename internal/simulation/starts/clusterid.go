@@ -194,7 +194,7 @@ func (k nodeStart) expect(state example) (want joining) {
 	hasForeignLog := k.votes() && committed != clusterid.NoID && committed != n.Mem // RightID
 	want.Exits = n.Stage == clusterid.Exited || hasForeignLog
 	for d, m := range n.Meta {
-		want.IDs[d], want.Files[d] = idText(m.ID), m.Form == clusterid.V1 || m.Form == clusterid.V2
+		want.IDs[d], want.Files[d] = idText(m.ID), m.Form == clusterid.ByFormat || m.Form == clusterid.ByNode
 	}
 	return want
 }

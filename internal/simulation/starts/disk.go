@@ -101,7 +101,7 @@ func (n *node) directoryID(dir int) metaprops.DirectoryID {
 // writeMeta writes the meta.properties of each directory.
 func (n *node) writeMeta(files [clusterid.MaxDirs]clusterid.Meta) {
 	versions := [...]string{
-		clusterid.Broken: "\x00", clusterid.VersionZero: "0", clusterid.WithoutID: "1", clusterid.V1: "1", clusterid.V2: "2",
+		clusterid.Broken: "\x00", clusterid.VersionZero: "0", clusterid.WithoutID: "1", clusterid.ByFormat: "1", clusterid.ByNode: "2",
 	}
 	for dir, m := range files {
 		if m.Form == clusterid.Missing {
@@ -116,7 +116,7 @@ func (n *node) writeMeta(files [clusterid.MaxDirs]clusterid.Meta) {
 }
 
 func formattedWith(id clusterid.ID) [clusterid.MaxDirs]clusterid.Meta {
-	return [...]clusterid.Meta{{Form: clusterid.V1, ID: id}, {Form: clusterid.V1, ID: id}}
+	return [...]clusterid.Meta{{Form: clusterid.ByFormat, ID: id}, {Form: clusterid.ByFormat, ID: id}}
 }
 
 // storedIDs returns the cluster id of each directory. It is empty for an unusable file.

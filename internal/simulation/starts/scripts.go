@@ -214,7 +214,7 @@ func joinWithLog(t *Trial, stored storedLog) {
 	n.setBroker()
 	n.setVoters(leader)
 	n.settings[joinKey] = patience.Milliseconds()
-	n.writeMeta([...]clusterid.Meta{{Form: clusterid.V2}, {Form: clusterid.V2}})
+	n.writeMeta([...]clusterid.Meta{{Form: clusterid.ByNode}, {Form: clusterid.ByNode}})
 	n.writeLog(stored, leader.id)
 	t.arm(n)
 	n.start()
