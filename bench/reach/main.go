@@ -1,4 +1,5 @@
-// Reach measures which statements of the replica and its programs the judged runs of make check reach.
+// Reach measures which statements of the replica and its programs the judged runs of make check reach, and how many
+// mutations of them they catch.
 //
 // It asks make for the steps of check-impl, and repeats those that run the shipped code in a build with counters. Unit tests
 // and benchmarks do not count: they reach code, but neither the specification nor a simulation judges what it does there.
@@ -6,11 +7,16 @@
 //
 // The result is a list of work, and no proof: a process that is killed also passes through its error paths.
 //
+// With -mutations, it builds a sample of mechanical mutations into one set of programs (mutations.go), and counts those that
+// make a run fail (caught.go). The goals of -all-met and the benchmarks catch nothing here.
+//
 // Run it in the root of the repository:
 //
 //	go run ./bench/reach                  # all steps
 //	go run ./bench/reach -steps damaged   # those with this in their title; the others keep their last result
 //	go run ./bench/reach -steps '^$'      # none
+//	go run ./bench/reach -mutations 200   # about half an hour
+//	go run ./bench/reach -mutations 1000 -only 'impl/format/.*made false' -steps 'Kafka|disks of models'
 package main
 
 import (
@@ -41,18 +47,30 @@ const tolerance = 1.0
 func main() {
 	out := flag.String("out", "out/reach", "the `directory` for the results")
 	selected := flag.String("steps", "", "run only the steps whose titles match this `pattern`, and reuse the results of the others")
+	var s selection
+	flag.IntVar(&s.count, "mutations", 0, "try this `number` of mutations, instead of counting statements")
+	flag.Uint64Var(&s.seed, "seed", 1, "the `seed` of the sample of mutations")
+	only := flag.String("only", "", "sample only the mutations whose lines in mutations.txt match this `pattern`")
+	least := flag.Int("least", 0, "fail unless this `number` of mutations is caught")
 	flag.Parse()
-	if err := measure(*out, *selected); err != nil {
+	var badSteps, badOnly error
+	s.steps, badSteps = regexp.Compile(*selected)
+	s.only, badOnly = regexp.Compile(*only)
+	err := errors.Join(badSteps, badOnly)
+	switch {
+	case err != nil:
+	case s.count > 0:
+		err = measureCaught(*out, s, *least)
+	default:
+		err = measure(*out, s.steps)
+	}
+	if err != nil {
 		fmt.Fprintln(os.Stderr, "reach:", err)
 		os.Exit(1)
 	}
 }
 
-func measure(out, pattern string) error {
-	selected, err := regexp.Compile(pattern)
-	if err != nil {
-		return fmt.Errorf("-steps: %w", err)
-	}
+func measure(out string, selected *regexp.Regexp) error {
 	steps, err := stepsOfCheck(".")
 	if err != nil {
 		return err

@@ -4,34 +4,16 @@ import (
 	"fmt"
 	"os"
 	"path"
-	"slices"
 	"strings"
 )
 
 const module = "github.com/quorate/quorate/"
-
-// packages are the replica and its programs, below impl.
-var packages = []string{
-	"core", "driver", "log", "snapshot", "quorumstate", "metaprops", "node", "node/internal/...",
-	"replicated", "replicated/internal/...", "internal/supervisor", "kraftd", "controller",
-}
-
-// bootstrapFiles are the only files of impl/internal/controller that count. The others decide about brokers and topics.
-var bootstrapFiles = []string{"activation.go", "bootstrap.go"}
 
 // block is a sequence of statements without a branch.
 type block struct {
 	file                             string // relative to the module
 	line, column, endLine, endColumn int
 	statements                       int
-}
-
-// counts reports whether the block belongs to the measure.
-func (b block) counts() bool {
-	if path.Dir(b.file) == "impl/internal/controller" {
-		return slices.Contains(bootstrapFiles, path.Base(b.file))
-	}
-	return strings.HasPrefix(b.file, "impl/")
 }
 
 // row returns the block's row in the table. The internal packages of a package share one.
@@ -64,7 +46,7 @@ func readProfile(name string) (profile, error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s: line %q: %w", name, line, err)
 		}
-		if b.counts() && b.statements > 0 {
+		if counts(b.file) && b.statements > 0 {
 			p[b] = p[b] || times > 0
 		}
 	}

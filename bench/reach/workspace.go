@@ -8,6 +8,7 @@ import (
 	"maps"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -17,6 +18,7 @@ import (
 // workspace is the directory with the simulator that has counters, and with the last result of each step.
 type workspace struct {
 	dir     string // absolute
+	cover   string // the flag of go build
 	blocks  []block
 	sources map[string]string // the hash of each file that has blocks
 }
@@ -37,12 +39,13 @@ type result struct {
 }
 
 // coverFlag returns the flag that gives the packages counters. A program writes them only if its main package has some too.
-func coverFlag() string {
-	flag := "-coverpkg=./cmd/tracegen"
-	for _, p := range packages {
-		flag += ",./impl/" + p
+func coverFlag() (string, error) {
+	files, err := measuredFiles()
+	packages := []string{"-coverpkg=./cmd/tracegen"}
+	for _, file := range files {
+		packages = append(packages, "./"+path.Dir(file))
 	}
-	return flag
+	return strings.Join(slices.Compact(packages), ","), err
 }
 
 // newWorkspace builds the simulator, and learns all blocks from it.
@@ -52,7 +55,10 @@ func newWorkspace(dir string) (*workspace, error) {
 		return nil, err
 	}
 	w := &workspace{dir: dir, sources: map[string]string{}}
-	if err := goCommand("build", coverFlag(), "-o", filepath.Join(dir, "tracegen"), "./cmd/tracegen"); err != nil {
+	if w.cover, err = coverFlag(); err != nil {
+		return nil, err
+	}
+	if err := goCommand("build", w.cover, "-o", filepath.Join(dir, "tracegen"), "./cmd/tracegen"); err != nil {
 		return nil, err
 	}
 	idle := step{title: "the list of blocks", command: simulator + "help"}
@@ -96,7 +102,7 @@ func (w *workspace) run(s step) error {
 	// The paths are passed as variables, since they may contain spaces.
 	counted := strings.NewReplacer(
 		simulator, `GOCOVERDIR="$STEP/counters" "$REACH/tracegen" `,
-		goTest, goTest+coverFlag()+` -coverprofile="$STEP/profile" `,
+		goTest, goTest+w.cover+` -coverprofile="$STEP/profile" `,
 		"-programs ", "-exact=false -programs ", // do not spend minutes on repeating a failure
 		"out/check", `"$STEP/runs"`,
 	)

@@ -63,6 +63,7 @@ deep-coverage:
 # deep_seeds takes the last seed. Two runs cannot meet all goals. The exact build takes minutes, and CI has a step for it.
 deep_seeds = $(call size,-all-met -seeds 1001-$(1),-seeds 1001-1002) -parallel $(PARALLEL)
 deep-simulation:: ; $(MAKE) $(DRY) defects
+deep-simulation:: ; $(MAKE) $(DRY) caught
 deep-simulation:: ; $(MAKE) $(DRY) simulate EXACT=1 SIMFLAGS='-for $(SIMTIME)'
 deep-simulation:: build; bin/tracegen sim -programs all -check $(call size,-exact) $(call deep_seeds,4000) -out $(DEEPOUT)/simulated/paths
 deep-simulation:: build; bin/tracegen sim -programs discovery -check $(call deep_seeds,1500) -out $(DEEPOUT)/simulated

@@ -1,6 +1,6 @@
 # How Go tests are run, and those beyond `make test`. CONTRIBUTING.md explains the levels.
 
-.PHONY: test-merge test-release repeat wrappers race covered reach five crash walk fuzz edits nearby
+.PHONY: test-merge test-release repeat wrappers race covered reach caught five crash walk fuzz edits nearby
 
 # Many tests wait for processes and disks, so two packages per CPU are tested at once, if each has a GiB.
 JOBS ?= $(call least,2 * $(CPUS),($(MEMORY) + 1023) / 1024)
@@ -51,6 +51,11 @@ reach: ## Measure what the judged runs of make check reach, and list what is mis
 ifndef STEPS
 	cd internal/conformance/modelbased && TESTLEVEL=merge go test -vet=off -short -run TestWalk -bugs
 endif
+
+# An edit of the source replaces some mutations of the sample, so the least number is ten below the measured one.
+CAUGHTFLAGS ?= -least 100
+caught: ## Count how many of 200 mechanical mutations the runs of make check-impl catch, in half an hour (CAUGHTFLAGS='-seed 3')
+	go run ./bench/reach -mutations 200 $(CAUGHTFLAGS)
 
 five: ## Validate one real run covering election, commit, bootstrap, snapshot and cluster-id discovery
 	go test -count=1 -v -run TestFiveConcerns ./cmd/kraftd/scenarios

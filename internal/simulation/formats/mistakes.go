@@ -29,6 +29,7 @@ func (t texts) each(use func(drawer, string)) (mistakes []func(drawer)) {
 func mistakes() []func(drawer) {
 	one, two := directoryIDs[0], directoryIDs[1]
 	const sha256, rest = "SCRAM-SHA-256=", ",salt=N3E=,password=hunter2"
+	quorumFlags := texts{{nil, []string{"", "-s", "-I 7@h:1:" + one, "-N", "-s -N", "-N -I 7@h:1:" + one}}}
 	return slices.Concat(
 		texts{
 			{nil, []string{"", "9.9", "3.2", "3.3-IV2", "4.4-IV3", "4", "4.5", "4.5-IV0", "4.5-IV1", IDRelease}},
@@ -62,9 +63,8 @@ func mistakes() []func(drawer) {
 			{givenTwice, []string{"1@h:1:" + one + ",2@h:2:" + one, "1@h:1:" + one + ",2@h:1:" + two}},
 		}.each(func(d drawer, voters string) { d.dynamic().Quorum = []string{"--initial-controllers=" + voters} }),
 
-		texts{
-			{nil, []string{"", "-s", "-I=7@h:1:" + one, "-N", "-s -N", "-N -I=7@h:1:" + one}},
-		}.each(func(d drawer, flags string) { d.Quorum = strings.Fields(strings.ReplaceAll(flags, "-I=", "-I ")) }),
+		quorumFlags.each(func(d drawer, flags string) { d.Quorum = strings.Fields(flags) }),
+		quorumFlags.each(func(d drawer, flags string) { d.plainController().Quorum = strings.Fields(flags) }),
 
 		texts{
 			{nil, []string{""}},
@@ -160,7 +160,7 @@ func (d drawer) withoutID() drawer {
 	return d
 }
 
-const metaFile = "/meta.properties"
+const metaFile, segmentFile = "/meta.properties", "/__cluster_metadata-0/00000000000000000000.log"
 
 // usedDirectories gives some directories a meta.properties, which may be wrong.
 func (d drawer) usedDirectories() {
@@ -190,11 +190,14 @@ func (d drawer) usedDirectories() {
 		d.dynamic().Quorum = nil
 		d.Files[name] = fmt.Sprintf("version=2\nnode.id=%d\ndirectory.id=%s\n", d.id, "ZGlyZWN0b3J5LW9mLWEtbg")
 		if name == d.dirs[0]+metaFile && d.oneIn(2) {
-			d.Files[d.dirs[0]+"/__cluster_metadata-0/00000000000000000000.log"] = "records of some cluster"
+			d.Files[d.dirs[0]+segmentFile] = "records of some cluster"
 		}
 		d.differs(startedWithoutID)
 	default:
 		d.Files[name] = meta(1, d.id, ours)
+		if name == d.dirs[0]+metaFile {
+			d.Files[d.dirs[0]+segmentFile] = "records of this cluster"
+		}
 	}
 }
 
