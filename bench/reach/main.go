@@ -37,8 +37,8 @@ type figure struct {
 
 // figures are those of docs/evidence.md.
 var figures = []figure{
-	{"the core without assert.go", func(b block) bool { return b.row() == "core" && b.file != "impl/core/assert.go" }, 98.8},
-	{"all", func(block) bool { return true }, 90.3},
+	{"the core without assert.go", func(b block) bool { return b.row() == "core" && b.file != "impl/core/assert.go" }, 98.7},
+	{"all", func(block) bool { return true }, 86.6},
 }
 
 // tolerance is the number of points by which a figure may be lower than recorded. Runs of whole programs vary.

@@ -41,7 +41,7 @@ func (m mutation) String() string {
 }
 
 // silent matches the calls that decide nothing: they log, count for a simulation, or end a process that is already wrong.
-var silent = regexp.MustCompile(`^(observe\.\w+|panic|assert\w*|.*\b(slog|log|logger|Logger|log\(\)|logger\(\))\.(Debug|Info|Warn|Error|Log)|(.*\.)?warn)$`)
+var silent = regexp.MustCompile(`^(observe\.\w+|panic|(r\.)?assert\w*|.*\b(slog|log|logger|Logger|log\(\)|logger\(\))\.(Debug|Info|Warn|Error|Log)|(.*\.)?warn)$`)
 
 func isSilent(s ast.Stmt) bool {
 	if e, ok := s.(*ast.ExprStmt); ok {

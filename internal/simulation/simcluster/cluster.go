@@ -74,6 +74,8 @@ type Program interface {
 	Dynamic() bool
 	// Goroutines returns how many goroutines the program needs at rest, apart from those of its node and its sockets.
 	Goroutines() int
+	// IdleWrites returns the interval at which a leader without clients writes a record, or 0 if it writes none.
+	IdleWrites() time.Duration
 	// Promote and Demote make one attempt to add a node to the voters, or to remove it.
 	Promote(n *Node) error
 	Demote(n *Node) error
@@ -237,6 +239,7 @@ func (c *Cluster) run() {
 	checksService := isOrdinary && c.Production
 	if isOrdinary {
 		c.Go(c.watchResources)
+		c.Go(c.watchDials)
 	}
 	if checksService {
 		c.startTraffic()
@@ -270,6 +273,7 @@ func (c *Cluster) run() {
 	c.program.Finish()
 	if isOrdinary {
 		c.CheckResourcesAtRest(c.program.Goroutines())
+		c.checkWorkAtRest()
 	}
 	if c.Hostile {
 		c.Counts["action: delay of a goroutine"] += c.World.Delayed()

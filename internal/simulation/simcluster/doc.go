@@ -7,7 +7,8 @@
 //	faults     faults.go; when a random run has them: actions.go, steps.go, ageing.go, circumstances.go,
 //	           addresses.go, schedule.go
 //	clients    callers.go, traffic.go, rush.go
-//	checks     of every run: exits.go, warnings.go, resources.go; of random runs: availability.go, latency.go, minority.go
+//	checks     of every run: exits.go, warnings.go, resources.go; of random runs: availability.go, latency.go, minority.go,
+//	           work.go
 //
 // The programs under test run in parallel, but the code that drives them does not: its goroutines start with
 // [Cluster.Go], and hold one lock except in [Cluster.Sleep] and [Cluster.Call]. So it needs no locks of its own, and

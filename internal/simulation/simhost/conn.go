@@ -160,6 +160,7 @@ func (c *conn) link() (latency time.Duration, bandwidth int) {
 
 // send sends the part of b that fits into the window, and returns its length.
 func (c *conn) send(b []byte) int {
+	c.owner.work.Sends++
 	latency, bandwidth := c.link()
 	c.noteUse(latency)
 	if c.peer.closed && !c.dropped { // its computer responds with a reset, once it has power and can be reached

@@ -42,7 +42,10 @@ func (p *Process) useDisk(name string, how use, op func(*fs.Double) error) error
 	shortage := p.recentShortage() // the time for which the disk hangs is no break
 	p.awaitDisk(name, how)
 	if how.changes {
+		p.work.DiskChanges++
 		p.countEffect()
+	} else {
+		p.work.DiskReads++
 	}
 	if hook := c.beforeChange; hook != nil && how.changes && !p.dead {
 		w.mu.Unlock()

@@ -121,6 +121,7 @@ func (p *Process) dial(ctx context.Context, _, addr string) (net.Conn, error) {
 	}
 	ips, unknown := p.lookup(ctx, name)
 	p.w.mu.Lock()
+	p.work.Dials++
 	var to *Computer
 	if unknown == nil {
 		to = p.w.computers[ips[0]]

@@ -35,6 +35,7 @@ type Process struct {
 	owner    *owner
 	delayed  bool // it is subject to the delays of I/O
 
+	work         Work
 	flushedAgain string
 	undeleted    []string
 	lastShortage *FaultError

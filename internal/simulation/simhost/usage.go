@@ -53,3 +53,17 @@ func (p *Process) descriptors() int {
 	u := p.sockets()
 	return len(p.files) + u.Dialed + u.Accepted + u.Listeners
 }
+
+// Work counts the calls that a process has made. Those for its recording do not count.
+type Work struct {
+	Sends, Dials int
+	// DiskReads includes opening a file and listing a directory, and DiskChanges flushing.
+	DiskReads, DiskChanges int
+}
+
+// Work returns what the process has done since its start.
+func (p *Process) Work() Work {
+	p.w.mu.Lock()
+	defer p.w.mu.Unlock()
+	return p.work
+}

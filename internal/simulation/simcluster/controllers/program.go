@@ -141,6 +141,13 @@ func (k *Program) Dynamic() bool { return k.dynamic }
 // Goroutines counts an active controller's seven periodic tasks and two for its lease, and six of kraftd itself.
 func (*Program) Goroutines() int { return 7 + 2 + 6 }
 
+const idleKey = "metadata.max.idle.interval.ms"
+
+// IdleWrites implements [simcluster.Program].
+func (k *Program) IdleWrites() time.Duration {
+	return time.Duration(k.settings[idleKey].(int)) * time.Millisecond
+}
+
 // ReadsMetrics is logged before the last check. The metrics describe the real process too, so from there on, the
 // timing of two runs can differ even in an exact build.
 const ReadsMetrics = "reading the metrics"

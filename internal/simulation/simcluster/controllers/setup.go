@@ -52,16 +52,16 @@ func (k *Program) drawSetup() {
 		"log.dirs": simcluster.Pick(r, simcluster.DataDir, simcluster.DataDir+",/more"),
 		lingerKey:  simcluster.Pick(r, 0, 0, 25),
 		"controller.quorum.fetch.snapshot.max.bytes": k.c.DrawLimit(r, 1<<10, 1<<20),
-		"metadata.max.idle.interval.ms":              simcluster.Pick(r, 0, 500),
-		"leader.imbalance.check.interval.seconds":    10,
-		"unclean.leader.election.enable":             r.OneIn(4),
-		"delegation.token.secret.key":                differential.TokenSecret,
-		"delegation.token.expiry.check.interval.ms":  10_000,
-		"unstable.feature.versions.enable":           k.unstable,
-		"quorate.bootstrap.checkpoint.delete":        r.OneIn(2),
-		"quorate.trace.calls":                        r.OneIn(3),
-		"quorate.trace.max.bytes":                    simcluster.Pick(r, 1<<20, 64<<20), // the first rotates, but deletes nothing in a minute
-		"quorate.format.release.version":             k.release,
+		idleKey: simcluster.Pick(r, 0, 500),
+		"leader.imbalance.check.interval.seconds":   10,
+		"unclean.leader.election.enable":            r.OneIn(4),
+		"delegation.token.secret.key":               differential.TokenSecret,
+		"delegation.token.expiry.check.interval.ms": 10_000,
+		"unstable.feature.versions.enable":          k.unstable,
+		"quorate.bootstrap.checkpoint.delete":       r.OneIn(2),
+		"quorate.trace.calls":                       r.OneIn(3),
+		"quorate.trace.max.bytes":                   simcluster.Pick(r, 1<<20, 64<<20), // the first rotates, but deletes nothing in a minute
+		"quorate.format.release.version":            k.release,
 	}.LogBytes(logBytes).Timeouts(simcluster.Timeouts{Fetch: k.c.Unit, Request: k.c.Unit, Election: k.c.Unit / 2})
 	if k.c.Hostile {
 		k.drawSizes(r)

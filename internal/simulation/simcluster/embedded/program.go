@@ -187,6 +187,9 @@ func (*Program) Dynamic() bool { return true }
 // Goroutines counts the two with which package replicated watches the node and the machine, and the application's for signals.
 func (*Program) Goroutines() int { return 2 + 1 }
 
+// IdleWrites implements [simcluster.Program].
+func (*Program) IdleWrites() time.Duration { return 0 }
+
 // Promote implements [simcluster.Program]. A node joins by itself, once the voter with its lost disk is removed.
 func (e *Program) Promote(n *simcluster.Node) error {
 	if !n.Replaces {
