@@ -15,8 +15,8 @@
 //	go run ./bench/reach                  # all steps
 //	go run ./bench/reach -steps damaged   # those with this in their title; the others keep their last result
 //	go run ./bench/reach -steps '^$'      # none
-//	go run ./bench/reach -mutations 200   # about half an hour
-//	go run ./bench/reach -mutations 1000 -only 'impl/format/.*made false' -steps 'Kafka|disks of models'
+//	go run ./bench/reach -mutations 200   # about ten minutes
+//	go run ./bench/reach -mutations 1000 -only 'impl/format/.*made false' -steps 'Kafka|settings'
 package main
 
 import (

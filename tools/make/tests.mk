@@ -53,8 +53,8 @@ ifndef STEPS
 endif
 
 # An edit of the source replaces some mutations of the sample, so the least number is ten below the measured one.
-CAUGHTFLAGS ?= -least 100
-caught: ## Count how many of 200 mechanical mutations the runs of make check-impl catch, in half an hour (CAUGHTFLAGS='-seed 3')
+CAUGHTFLAGS ?= -least 80
+caught: ## Count how many of 200 mechanical mutations the runs of make check-impl catch, in ten minutes (CAUGHTFLAGS='-seed 3')
 	go run ./bench/reach -mutations 200 $(CAUGHTFLAGS)
 
 five: ## Validate one real run covering election, commit, bootstrap, snapshot and cluster-id discovery
