@@ -118,6 +118,9 @@ func listedLives() (list []module.Live) {
 					return module.Subject{}, fmt.Errorf("%s=%s: %w", s.Name, s.Value, err)
 				}
 			}
+			if changed.LongestLog > 0 {
+				return module.Subject{}, errors.New("longest-log selects the search by rounds, which cannot check progress")
+			}
 			changed.MergeFlush = changed.MergeFlush && changed.Crashes == 0 // it would hide what a crash loses
 			var v kraft.Variant
 			if mu, ok := models.MutationNamed(mutation); ok {

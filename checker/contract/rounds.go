@@ -21,6 +21,8 @@ type Round[R, M, G comparable] interface {
 	// Audit tests the conditions of the method on all that the search has met so far, and returns the first that has failed,
 	// or "". The search is reduced by the renamings. If isCanceled returns true, Audit may leave its work unfinished.
 	Audit(renamings []Perm, isCanceled func() bool) (refusal string)
+	// Untested names a condition that Audit cannot test, or is "". The search then still looks for a counterexample, but is no pass.
+	Untested() (refusal string)
 	// Fallback returns a slower Round that does not need the condition which has failed, or nil.
 	Fallback() Round[R, M, G]
 

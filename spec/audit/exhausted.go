@@ -55,7 +55,7 @@ func roundsText(g *gate.Gate) string {
 		m, _ := models.ModelNamed(name)
 		result := g.Results[name]
 		if result != nil && result.Status == checker.Holds {
-			return strings.Join(append(texts, claimOfRounds(m), draftsText(g)), " ")
+			return strings.Join(append(texts, claimOfRounds(m, result.Rounds.Unchecked), draftsText(g)), " ")
 		}
 		if result != nil && len(texts) == 0 {
 			texts = append(texts, fmt.Sprintf("The search by rounds has refused the model %s: %s (docs/rounds.md).", name, result.Refusal()))
@@ -68,7 +68,7 @@ func roundsText(g *gate.Gate) string {
 
 // claimOfRounds describes a model that has held by rounds. It names all constants that are set, since a bug that needs another
 // one goes unnoticed.
-func claimOfRounds(m *kraft.Model) string {
+func claimOfRounds(m *kraft.Model, unchecked []string) string {
 	unlimited := []string{"epochs"}
 	if m.Crashes > 0 {
 		unlimited = append(unlimited, "crashes")
@@ -85,8 +85,8 @@ func claimOfRounds(m *kraft.Model) string {
 	}
 	return fmt.Sprintf("With %s, make check exhausts elections and commits for any number of %s, with every order and loss of messages "+
 		"(one at a time on each connection), as long as no log exceeds %s, counting the one that each leader writes first. "+
-		"That model sets only %s: it has no duplicated message, for example, and says nothing of reads, timers or progress.",
-		inWords(m.Voters, "voter"), joined(unlimited, "and"), inWords(int(m.LongestLog), "record"), joined(set, "and"))
+		"That model sets only %s: it has no duplicated message, for example, and says nothing of reads, timers or progress, nor of %s.",
+		inWords(m.Voters, "voter"), joined(unlimited, "and"), inWords(int(m.LongestLog), "record"), joined(set, "and"), joined(unchecked, "or"))
 }
 
 // inWords is like report.Plural, with a small number spelled out.
@@ -107,7 +107,7 @@ func draftsText(g *gate.Gate) string {
 		switch m := constantsOf(r); {
 		case !m.HasKIP():
 		case m.LongestLog > 0:
-			return fmt.Sprintf("The draft is off there, but its model %s holds for any number of epochs too.", m.Name)
+			return fmt.Sprintf("The draft is off there, but its model %s holds for any number of epochs too, with the same exceptions.", m.Name)
 		case m.Epochs > epochs:
 			epochs, extent = m.Epochs, "The draft's own models have at most "+amount(int(m.Epochs), "epoch", "epochs")
 		}

@@ -19,10 +19,10 @@ func (c *Ctx) AppendLeaderChange(r *Replica, a Args, _ *Outbox) bool {
 		!c.Require(TruncationFlushed, c.Rules.MayAppend(r)) {
 		return false
 	}
-	r.Log.Append(ownRun(r, LeaderChange, 1))
+	r.Log.Append(c.ownRun(r, LeaderChange, 1))
 	r.LeaderChangeWritten = true
 	if c.Dynamic && !c.awaitsUpgrade(r) && (r.Voters == 0 || a.WithVoters) {
-		r.Log.Append(c.MarkUpgrade(ownRun(r, KRaftVersion, 1)))
+		r.Log.Append(c.MarkUpgrade(c.ownRun(r, KRaftVersion, 1)))
 		c.appendVoters(r, c.VoterSet(r))
 	}
 	return true
@@ -37,7 +37,7 @@ func (c *Ctx) Append(r *Replica, a Args, _ *Outbox) bool {
 	if !c.acceptsRecords(r) {
 		return false
 	}
-	r.Log.Append(ownRun(r, max(a.Kind, Data), max(a.Records, 1)))
+	r.Log.Append(c.ownRun(r, max(a.Kind, Data), max(a.Records, 1)))
 	return true
 }
 
@@ -45,7 +45,11 @@ func (c *Ctx) acceptsRecords(r *Replica) bool {
 	return c.Require(IsLeader, r.Role == Leader) && c.Require(LeaderChangePresent, r.LeaderChangeWritten)
 }
 
-func ownRun(r *Replica, kind RecordKind, count int64) Run {
+// ownRun returns new records of r.
+func (c *Ctx) ownRun(r *Replica, kind RecordKind, count int64) Run {
+	if c.onMake != nil {
+		c.onMake(c.action, r, false)
+	}
 	return Run{Count: count, Epoch: r.Election.Epoch, Origin: r.ID, Life: r.Life, Kind: kind}
 }
 

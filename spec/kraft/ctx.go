@@ -71,6 +71,16 @@ type Ctx struct {
 	Timer TimerEffect
 
 	action ActionID
+	// onMake, if not nil, sees each call of nextEpoch and ownRun. See [System.Watch].
+	onMake func(a ActionID, r *Replica, isEpoch bool)
+}
+
+// nextEpoch returns the epoch after that of r. Actions otherwise only copy and compare epochs.
+func (c *Ctx) nextEpoch(r *Replica) Epoch {
+	if c.onMake != nil {
+		c.onMake(c.action, r, true)
+	}
+	return r.Election.Epoch + 1
 }
 
 // Require evaluates a guard, a named condition. An action evaluates its guards before it changes the replica,

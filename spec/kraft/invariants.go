@@ -97,7 +97,7 @@ func stateMachineSafety(a, b *Replica) bool {
 
 // agreesWithExposed is the part of StateMachineSafety that compares a replica with the history.
 //
-//spec:part StateMachineSafety
+//spec:part StateMachineSafety: sorted
 func agreesWithExposed(r *Replica, g *Ghost) bool {
 	hw := min(r.HighWatermark, r.Log.End(), g.Exposed.End())
 	return hw <= 0 || CommonPrefix(&r.Log, &g.Exposed) >= hw

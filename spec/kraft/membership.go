@@ -110,7 +110,7 @@ func (c *Ctx) mayChange(r *Replica) bool {
 
 // appendVoters makes a leader write a voter set. The new voters get the full time for check-quorum (docs/divergence.md).
 func (c *Ctx) appendVoters(r *Replica, voters Set) {
-	run := ownRun(r, KRaftVoters, 1)
+	run := c.ownRun(r, KRaftVoters, 1)
 	run.Voters = voters
 	r.Log.Append(run)
 	c.takeVoters(r, Appended)

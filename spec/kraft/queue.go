@@ -27,7 +27,7 @@ func (c *Ctx) QueueAppend(r *Replica, _ Args, out *Outbox) bool {
 //	MayDrain(r, accepted) = r.Role == Leader && r.Election.Epoch == accepted
 func (c *Ctx) WriteQueued(r *Replica, a Args, _ *Outbox) bool {
 	if c.Rules.MayDrain(r, a.Accepted) {
-		r.Log.Append(ownRun(r, Data, a.Records))
+		r.Log.Append(c.ownRun(r, Data, a.Records))
 	}
 	return true
 }

@@ -24,7 +24,7 @@ func (c *Ctx) UpgradeKRaftVersion(r *Replica, _ Args, _ *Outbox) bool {
 		!c.Require(IsStatic, c.BeginsStatic && c.Rules.MayUpgrade(r)) {
 		return false
 	}
-	r.Log.Append(c.MarkUpgrade(ownRun(r, KRaftVersion, 1)))
+	r.Log.Append(c.MarkUpgrade(c.ownRun(r, KRaftVersion, 1)))
 	c.appendVoters(r, c.Rules.UpgradedVoters(c, r))
 	return true
 }

@@ -112,6 +112,8 @@ func refusalOf(s *setsRun, ends *numberedRound, suspected, wanted contract.PropS
 		return name(suspected) + " seems to be violated, and the method rests on all guarantees"
 	case s.isComplete() && missed.Any():
 		return "the goal " + name(missed) + " is never reached, so the guarantees may hold only because nothing happens"
+	case s.isComplete():
+		return ends.untested
 	}
 	return ""
 }

@@ -67,7 +67,7 @@ func (p *protocol) readProperty(d directive) {
 		}
 	}
 	p.Properties = append(p.Properties, q)
-	p.readFormula(q, d.on)
+	p.readFormula(q, d)
 }
 
 func (p *protocol) isOnFormula(d directive) bool {
@@ -78,7 +78,9 @@ func (p *protocol) isOnFormula(d directive) bool {
 	return is
 }
 
-func (p *protocol) readFormula(q *property, fn *ast.FuncDecl) {
+// readFormula reads the formula on which a directive stands. Each needs its own option sorted.
+func (p *protocol) readFormula(q *property, d directive) {
+	fn := d.on
 	var names, allowed []string
 	for _, parameter := range parametersIn(fn.Type.Params) {
 		names = append(names, parameter.name)
@@ -113,7 +115,7 @@ func (p *protocol) readFormula(q *property, fn *ast.FuncDecl) {
 		p.readReads(q, fn)
 		q.NeedsBeginning = q.NeedsBeginning || slices.Contains(names, "g") && !q.options["resumable"]
 		relatesReplicas := slices.Contains(names, "g") || f.Scope == "pair" || f.Scope == "history"
-		q.NeedsRealOrder = q.NeedsRealOrder || relatesReplicas && !q.options["sorted"]
+		q.NeedsRealOrder = q.NeedsRealOrder || relatesReplicas && !slices.Contains(strings.Fields(d.text), "sorted")
 	}
 }
 
@@ -166,7 +168,7 @@ func (p *protocol) completeProperties(parts []directive) {
 		if q == nil {
 			p.refuse(d, "write //spec:part Property, with the name of a property")
 		} else if p.isOnFormula(d) {
-			p.readFormula(q, d.on)
+			p.readFormula(q, d)
 		}
 	}
 	for _, q := range p.Properties {

@@ -23,6 +23,9 @@ type audit struct {
 	values    [][][8]byte
 	isGrowing bool
 
+	// hasMadeRecords is set by each action that does so.
+	hasMadeRecords bool
+
 	calls   callTests
 	omitted omittedTests
 }
@@ -30,6 +33,7 @@ type audit struct {
 func newAudit(s *round) *audit {
 	a := &audit{round: s, values: make([][][8]byte, len(replicaFields.numbers))}
 	a.calls, a.omitted = newCallTests(a), newOmittedTests(a)
+	s.model.Watch(a.testMaking)
 	return a
 }
 
@@ -74,6 +78,21 @@ func (a *audit) noteCall(r *kraft.Replica, m *kraft.Msg) bool {
 		a.omitted.addReplica(r)
 	}
 	return true
+}
+
+// testMaking tests the replica for which an action makes the next epoch, or new records. With any other than its own, the action could
+// measure the distance between two epochs, or learn who wrote a record.
+func (a *audit) testMaking(action kraft.ActionID, r *kraft.Replica, isEpoch bool) {
+	actor := a.model.actor
+	switch {
+	case actor == nil: // the initial state is being built
+	case r.ID != actor.ID || r.Election.Epoch != actor.Election.Epoch:
+		a.refuse(0, "%s makes an epoch or a record for another replica, or after a change of epoch", action)
+	case isEpoch && a.model.received != nil:
+		a.refuse(0, "%s makes the next epoch when it handles a message", action)
+	case !isEpoch:
+		a.hasMadeRecords = true
+	}
 }
 
 // maxValues is the most values that a number in a replica may take. Offsets, roles and ids have no more.
@@ -204,7 +223,7 @@ func (a *audit) covers(searched, real *kraft.Replica) bool {
 		return *searched == *real
 	}
 	with := *searched
-	with.Granted |= real.Granted
+	with.Granted |= real.Granted & kraft.All(a.model.Model().Size())
 	return with == *real
 }
 
@@ -217,10 +236,10 @@ func (a *audit) withPreVotes(r *kraft.Replica, visit func(*kraft.Replica)) {
 	if !a.lacksPreVotes(r) {
 		return
 	}
-	for granted := r.Granted + 1; granted <= kraft.All(a.model.Model().Size()); granted++ {
-		if granted&r.Granted == r.Granted {
+	for more := kraft.Set(1); more <= kraft.All(a.model.Model().Size()); more++ {
+		if more&r.Granted == 0 {
 			with := *r
-			with.Granted = granted
+			with.Granted |= more
 			visit(&with)
 		}
 	}

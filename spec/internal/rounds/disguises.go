@@ -93,15 +93,21 @@ func (t *callTests) run(renamings []contract.Perm, isDone func() bool) {
 		for i := 0; i < t.model.Model().Size() && c.used()&upTo(maxEarlier) != 0; i++ {
 			t.require(c, 0, "depends on who wrote a record of an earlier epoch", disguise{adjacent, kraft.ID(i + 1)}.apply)
 		}
-		t.withPreVotes(&c.r, func(with *kraft.Replica) {
-			t.require(&call{*with, c.m}, preVotes, "depends on pre-votes, within their epoch", func(*kraft.Replica, *kraft.Msg) {})
+		t.testNames(c, renamings)
+		t.withPreVotes(&c.r, func(r *kraft.Replica) {
+			with := &call{*r, c.m}
+			t.require(with, preVotes, "depends on pre-votes, within their epoch", func(*kraft.Replica, *kraft.Msg) {})
+			t.testNames(with, renamings)
 		})
-		for i := 1; i < len(renamings) && t.failure == ""; i++ { // the first is the identity
-			t.require(c, 0, "depends on the names of replicas", func(r *kraft.Replica, m *kraft.Msg) {
-				*r, *m = t.model.PermuteProcess(renamings[i], r), t.model.PermuteMessage(renamings[i], m)
-			})
-			t.audit.isAsymmetric = t.failure != ""
-		}
+	}
+}
+
+func (t *callTests) testNames(c *call, renamings []contract.Perm) {
+	for i := 1; i < len(renamings) && t.failure == ""; i++ { // the first is the identity
+		t.require(c, 0, "depends on the names of replicas", func(r *kraft.Replica, m *kraft.Msg) {
+			*r, *m = t.model.PermuteProcess(renamings[i], r), t.model.PermuteMessage(renamings[i], m)
+		})
+		t.audit.isAsymmetric = t.failure != ""
 	}
 }
 

@@ -35,7 +35,8 @@
 //	audit.go      the conditions on a single step, and the order of the tests
 //	disguises.go  the tests that a step does not depend on what the search forgets
 //	omitted.go    the tests of the steps that the search leaves out
-//	source.go     the test of the source, that actions do not compute with epochs
+//	ends.go       the tests of epoch 0 and of rests
+//	source.go     the test of the source, by the rules in misuse.go; trusted.go lists the code that is exempt, and pins it
 //
 // The sorting is known as communication closure (Elrad and Francez, 1982; Damian, Drăgoi, Militaru and Widder, CAV 2019).
 package rounds

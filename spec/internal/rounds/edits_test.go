@@ -23,11 +23,13 @@ type edit struct {
 }
 
 const (
-	stand = "leaveRole(r); r.Role = Candidate; c.elect(r, Election{Epoch: r.Election.Epoch + 1, Voted: r.ID}); r.Granted = SetOf(r.ID)"
+	stand = "leaveRole(r); r.Role = Candidate; c.elect(r, Election{Epoch: c.nextEpoch(r), Voted: r.ID}); r.Granted = SetOf(r.ID)"
 
-	inTransition = "	switch {\n	case c.Require(NewerEpoch, e > r.Election.Epoch):"
-	inLearn      = "	if !c.Require(NotStale, m.Epoch >= r.Election.Epoch) || m.Error == UnknownLeaderEpoch {"
-	inTally      = "	tallies := r.Role == Candidate"
+	inTransition   = "	switch {\n	case c.Require(NewerEpoch, e > r.Election.Epoch):"
+	inLearn        = "	if !c.Require(NotStale, m.Epoch >= r.Election.Epoch) || m.Error == UnknownLeaderEpoch {"
+	inUnattached   = "	if r.Role == Leader || r.Role == Follower {\n		c.resetTimer()"
+	inAnnouncement = "	if !c.Require(NotStale, m.Epoch >= r.Election.Epoch) {\n		out.send(respond(r, m, FencedLeaderEpoch))\n		return true\n	}\n	c.transition(r, m.Epoch, m.Src)\n	out.send(respond(r, m, NoErrorCode))\n	return true\n}\n\n// HandleBegin"
+	inTally        = "	tallies := r.Role == Candidate"
 )
 
 var edits = []edit{
@@ -56,11 +58,11 @@ var edits = []edit{
 	{
 		name: "a diverging response makes a candidate", file: "fetch.go", at: "	switch {\n	case c.Require(FetchDiverges",
 		code:    "if EDIT && m.Diverging { " + stand + ".With(m.Src); return true }",
-		verdict: "refused: HandleFetchResponse enters another epoch than that of its message",
+		verdict: "refused: HandleFetchResponse makes the next epoch when it handles a message",
 	},
 	{
 		name: "a candidate counts the vote of its former leader", file: "election.go",
-		at:      "	c.elect(r, Election{Epoch: r.Election.Epoch + 1, Voted: r.ID})\n",
+		at:      "	c.elect(r, Election{Epoch: c.nextEpoch(r), Voted: r.ID})\n",
 		code:    "if was := r.Election.Leader; EDIT && was != Nobody { defer func() { r.Granted = r.Granted.With(was) }() }",
 		verdict: "refused: BecomeCandidate takes a replica that is Prospective to the next epoch in a way that its rest cannot",
 	},
@@ -79,8 +81,50 @@ var edits = []edit{
 		code:    "if EDIT { r.FormerEnd++ }",
 		verdict: "refused: the variable FormerEnd takes more than 8 values",
 	},
+	{
+		name: "a vote counts if it is two epochs old", file: "transition.go", at: inLearn,
+		code:    "if EDIT && r.Role == Candidate && m.Granted && c.nextEpoch(&Replica{Election: Election{Epoch: m.Epoch}}) < r.Election.Epoch { c.Rules.Tally(c, r, m.Src) }",
+		verdict: "refused: HandleVoteResponse makes an epoch or a record for another replica",
+	},
+	{
+		name: "a stale announcement erases the leader's own records", file: "election.go", at: inAnnouncement,
+		code:    "if EDIT && m.Epoch < r.Election.Epoch && r.Log.LastRun() == c.ownRun(r, LeaderChange, 1) { r.Log.TruncateTo(0) }",
+		verdict: "refused: HandleBeginQuorumEpochRequest makes records for a message that the search leaves out",
+	},
+	{
+		name: "a deposed leader drops its log", file: "transition.go", at: inUnattached,
+		code:    "if EDIT && r.Role == Leader && r.HighWatermark < 0 { r.Log.TruncateTo(0); r.Disk = r.Log }",
+		verdict: "refused: a replica that is Leader changes its log",
+	},
+	{
+		name: "a restart in epoch 0 sets a candidate's variable", file: "environment.go", at: "	r.Election = r.Stored\n	role :=",
+		code:    "if EDIT && r.Stored.Epoch == 0 { defer func() { r.Granted = SetOf(r.ID) }() }",
+		verdict: "refused: RoleFieldsClear may be violated in epoch 0",
+	},
+	{
+		name: "B's follower drops its log with two pre-votes", file: "election.go", at: "	leaveRole(r)\n	r.Role = Unattached\n	c.resetTimer()",
+		code:    "if EDIT && r.Granted.Len() == 2 && r.Election.Leader == ReplicaB && r.HighWatermark == 1 { r.Log.TruncateTo(0) }",
+		verdict: "violates ",
+	},
+	{
+		name: "a pre-vote of no replica erases the vote", file: "election.go", at: inTally,
+		code:    "if EDIT && r.Role == Prospective && m.PreVote && m.Granted { if r.Granted.Has(7) { r.Election.Voted = Nobody }; r.Granted = r.Granted.With(7) }",
+		verdict: "violates ",
+	},
 
 	// These are harmless.
+	{
+		name: "only A abandons a pre-vote", file: "election.go", at: "	if !c.Require(IsProspective, c.Rules.MayAbandon(r)) {",
+		code:     "if EDIT && r.ID != ReplicaA { return false }",
+		settings: map[string]string{"voters": "2"},
+		verdict:  "holds [AbandonPreVote depends on the names of replicas]",
+	},
+	{
+		name: "only B remembers that it has resigned", file: "transition.go", at: inUnattached,
+		code:     "if EDIT && r.ID == ReplicaB && r.Role == Resigned { r.Losses = 1 }",
+		settings: map[string]string{"voters": "2"},
+		verdict:  "refused: what a replica keeps for later epochs depends on the names of replicas",
+	},
 	{
 		name: "a leader notes who has answered its announcement", file: "election.go", at: "	if c.Require(FromReader,",
 		code:    "if EDIT && r.Role == Leader { r.End[m.Src.Index()] = max(r.End[m.Src.Index()], 0) }",

@@ -27,6 +27,10 @@ type model struct {
 	// budgets lists those, after 0 for the free steps.
 	budgets                  []contract.Budget
 	logBound, snapshotsBound contract.Bound
+
+	// actor is the replica whose steps are being taken, as it was before them, and received is their message. Both may be nil.
+	actor    *kraft.Replica
+	received *kraft.Msg
 }
 
 func newModel(m *kraft.Model, v kraft.Variant) *model {
@@ -49,6 +53,8 @@ func (s *model) Info() *contract.Info { return &s.info }
 
 // Local implements contract.System.
 func (s *model) Local(r *kraft.Replica, _ contract.Budget, out *kraft.Steps) {
+	defer s.actAs(nil, nil)
+	s.actAs(r, nil)
 	for _, b := range s.budgets {
 		s.System.Local(r, b, out)
 	}
@@ -57,9 +63,29 @@ func (s *model) Local(r *kraft.Replica, _ contract.Budget, out *kraft.Steps) {
 
 // Deliver implements contract.System.
 func (s *model) Deliver(r *kraft.Replica, m *kraft.Msg, out *kraft.Steps) {
+	defer s.actAs(nil, nil)
+	s.actAs(r, m)
 	s.System.Deliver(r, m, out)
 	s.limit(out)
 }
+
+// Ignores is kraft.System.Ignores.
+func (s *model) Ignores(r *kraft.Replica, response *kraft.Msg) bool {
+	defer s.actAs(nil, nil)
+	s.actAs(r, response)
+	return s.System.Ignores(r, response)
+}
+
+// left returns r as kraft.System.LeaveEpoch leaves it.
+func (s *model) left(r *kraft.Replica) kraft.Replica {
+	defer s.actAs(nil, nil)
+	s.actAs(r, nil)
+	next := *r
+	s.LeaveEpoch(&next)
+	return next
+}
+
+func (s *model) actAs(r *kraft.Replica, m *kraft.Msg) { s.actor, s.received = r, m }
 
 // limit removes the steps that exceed a bound.
 func (s *model) limit(out *kraft.Steps) {

@@ -119,53 +119,6 @@ func (t *omittedTests) addRenamings(renamings []contract.Perm) {
 	}
 }
 
-// testEpochZero requires that nothing lasting happens before the first round. It gives every message to every replica.
-func (t *omittedTests) testEpochZero() {
-	var replicas []kraft.Replica
-	t.model.Init(func(initial []kraft.Replica, _ []kraft.Msg, _ kraft.Ghost) {
-		replicas = slices.DeleteFunc(initial, func(r kraft.Replica) bool { return r.Election.Epoch > 0 })
-	})
-	messages := []kraft.Msg{{}} // the zero value stands for the local steps
-	for size := 0; size < len(replicas)+len(messages) && t.failure == ""; {
-		size = len(replicas) + len(messages)
-		for _, r := range replicas {
-			t.noteValues(&r)
-			t.addReplica(&r)
-			for _, m := range messages {
-				if c := (call{r, m}); c.message() == nil || m.Dst == r.ID {
-					replicas, messages = t.stepsInEpochZero(&c, replicas, messages)
-				}
-			}
-		}
-	}
-}
-
-// stepsInEpochZero tests the steps of a call, and adds their results to those that are known.
-func (t *omittedTests) stepsInEpochZero(c *call, replicas []kraft.Replica, messages []kraft.Msg) ([]kraft.Replica, []kraft.Msg) {
-	before, _ := t.Rest(&c.r)
-	for _, step := range t.stepsOf(&c.r, c.message(), &t.real) {
-		if t.testStep(&c.r, c.message(), &step); step.Next.Election.Epoch != 0 {
-			continue
-		}
-		if after, _ := t.Rest(&step.Next); after != before || step.Observe || violatedIn(&step).Any() {
-			t.refuse(0, "%s has an effect in epoch 0", actionOf(&step))
-		}
-		if !slices.Contains(replicas, step.Next) {
-			replicas = append(replicas, step.Next)
-		}
-		if sent := step.Sends[0]; !slices.Contains(messages, sent) {
-			t.addMessage(&sent, fromBehind)
-			var fates contract.Fates[kraft.Msg]
-			t.model.Network(&sent, &fates)
-			messages = append(messages, sent)
-			for _, fate := range fates.List {
-				messages = append(messages, fate.Becomes[:fate.N]...)
-			}
-		}
-	}
-	return replicas, messages
-}
-
 // run tests the new replicas and messages, and the responses that this adds.
 func (t *omittedTests) run(renamings []contract.Perm, isDone func() bool) {
 	if isDone() {
@@ -174,6 +127,7 @@ func (t *omittedTests) run(renamings []contract.Perm, isDone func() bool) {
 	t.addRenamings(renamings)
 	for i, replicas := range t.replicas {
 		for ; t.tested[i] < len(replicas) && !isDone(); t.tested[i]++ {
+			t.testReplica(replicas[t.tested[i]], renamings)
 			t.testLeaving(replicas[t.tested[i]])
 		}
 	}
@@ -308,12 +262,14 @@ func (t *omittedTests) rumourSteps(r *receiver, e kraft.Epoch, leader kraft.ID) 
 // testLeaving tests the local steps in which a replica enters the next epoch.
 func (t *omittedTests) testLeaving(from *kraft.Replica) {
 	r, e := t.newReceiver(from), from.Election.Epoch+1
-	steps := t.stepsOf(from, nil, &t.real)
+	steps := t.stepsOf(withOwnWriter(from), nil, &t.real)
 	for i := range steps {
 		real := &steps[i]
 		if t.testStep(from, nil, real); real.Next.Election.Epoch != e {
 			continue
 		}
+		replicaFields.forgetWriters(&real.Next)
+		messageFields.forgetWriters(&real.Sends[0])
 		standsFor := func(searched *step) bool { return t.standsFor(searched, real) }
 		if !anyStep(t.entering(&r.rest, nil, e), standsFor) && !anyStep(t.rumourSteps(r, e, kraft.Nobody), standsFor) {
 			t.refuse(0, "%s takes a replica that is %s to the next epoch in a way that its rest cannot", actionOf(real), from.Role)
@@ -327,10 +283,14 @@ func (t *omittedTests) testPair(r *receiver, m *kraft.Msg, from origin) {
 	if leaderNamed(m) == r.ID && (m.Epoch > e || m.Epoch == e && r.Election.Leader != r.ID) {
 		return // only a replica that has led an epoch is named as its leader
 	}
-	if m.Response && m.Epoch < e && t.model.Ignores(r.Replica, m) {
+	t.hasMadeRecords = false
+	if m.Response && m.Epoch < e && t.model.Ignores(r.Replica, m) && !t.hasMadeRecords {
 		return // most pairs end here
 	}
 	steps := t.stepsOf(r.Replica, m, &t.real)
+	if t.hasMadeRecords { // it could compare them with those whose writer these tests forget
+		t.refuse(classOf(m), "%s makes records for a message that the search leaves out", kraft.HandlerOf(m))
+	}
 	for i := range steps {
 		real := &steps[i]
 		t.testStep(r.Replica, m, real)
@@ -355,7 +315,9 @@ func (t *omittedTests) testPair(r *receiver, m *kraft.Msg, from origin) {
 // isLikeRumour reports whether a step only adds pre-votes, or does what some rumour of its message's epoch and leader does.
 func (t *omittedTests) isLikeRumour(r *receiver, m *kraft.Msg, real *step) bool {
 	return !violatedIn(real).Any() && t.covers(r.Replica, &real.Next) ||
-		anyStep(t.rumourSteps(r, m.Epoch, leaderNamed(m)), func(searched *step) bool { return t.leadsLike(searched, real) })
+		anyStep(t.rumourSteps(r, m.Epoch, leaderNamed(m)), func(searched *step) bool {
+			return searched.SendN == 0 && t.leadsLike(searched, real) // a message might have to wait for its connection
+		})
 }
 
 // addResponse adds the message that a step sends when it handles m, if any.

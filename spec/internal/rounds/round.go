@@ -54,7 +54,9 @@ func (s *round) Init(yield func([]kraft.Replica, []kraft.Msg, history)) {
 // replica stand without asking for pre-votes.
 func (s *round) Rest(r *kraft.Replica) (kraft.Replica, epochSet) {
 	rest := *r
-	s.model.LeaveEpoch(&rest)
+	if r.Election.Epoch != resting { // else it has missed the whole round
+		rest = s.model.left(r)
+	}
 	rest.Election = kraft.Election{Epoch: resting}
 	rest.Stored = rest.Election
 	if rest.Version&kraft.PreVote != 0 {
@@ -143,6 +145,14 @@ func (s *round) Claims() (unchecked, goals contract.PropSet) {
 		goals.First |= g.goals.If(g.isDue)
 	}
 	return kraft.NeedRealOrder, goals
+}
+
+// Untested implements contract.Round.
+func (s *round) Untested() string {
+	if s.variant.Mutation == nil {
+		return ""
+	}
+	return "no violation was found, but the source of a mutation is not tested, so its rules may depend on the values of epochs"
 }
 
 // Audit implements contract.Round.

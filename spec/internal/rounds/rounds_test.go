@@ -160,13 +160,9 @@ func TestUnsafeRules(t *testing.T) {
 	}
 }
 
-func TestAsymmetricRuleIsSearchedWithoutSymmetry(t *testing.T) {
-	onlyA := withRules(func(rules *kraft.Rules) {
-		rules.MayAbandon = func(r *kraft.Replica) bool { return r.Role == kraft.Prospective && r.ID == kraft.ReplicaA }
-	})
-	r := search(t, short(t, map[string]string{"voters": "2"}), onlyA)
-	assert.Equal(t, "holds [AbandonPreVote depends on the names of replicas]", verdictOf(r))
-	assert.Equal(t, 1, r.Symmetry)
+func TestMutationIsNoPass(t *testing.T) {
+	inEpochFive := alsoGrants(func(_ *kraft.Replica, m *kraft.Msg) bool { return m.Epoch == 5 && m.Offset == 0 })
+	assert.Contains(t, search(t, short(t, nil), inEpochFive).Refusal(), "the source of a mutation is not tested")
 }
 
 func TestOnePropertyRestsOnAll(t *testing.T) {

@@ -3,7 +3,6 @@ package rounds
 import (
 	"fmt"
 	"go/ast"
-	"go/constant"
 	"go/parser"
 	"go/token"
 	"go/types"
@@ -15,36 +14,18 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// No test with a few values can reveal `Epoch == 7`. So this file reads the source of all that a search calls. That may copy epochs,
-// compare them with each other or with 0, and add 1 only to enter the next epoch. Its steps then depend only on the order of the
-// epochs, and no epoch hides in a variable of another type. Nor may it read who wrote a record.
+// No test with a few values can reveal `Epoch == 7`. So this file reads the source of all that a search calls. Each declaration
+// either obeys the rules of misuse.go, or is listed in trusted.go and unchanged.
 
-// roots has the functions that a search calls, and the tables of rules.
+// roots has the functions that a search calls, and those that give it rules.
 var roots = []string{
 	"System.Local", "System.Deliver", "System.Network", "System.Route", "System.Observe", "System.ObserveMore", "System.Outline",
 	"ViolatedBy", "ViolatedByPair", "Concerns", "contextOf", "CleanRules", "Differences.Apply", "Switches",
 }
 
-// exempt has the functions that are not tested, with the reason.
-var exempt = map[string]string{
-	"System.beyond":      "it applies the limit on epochs, which a round does not have",
-	"Ctx.SkipEpochs":     "Model.Check refuses skips-epochs",
-	"skips":              "the same",
-	"Ctx.RestoreOldDisk": "Model.Check refuses lost disks",
-	"Log.pack":           "the logs of a round are too short to be packed",
-	"Log.unpack":         "the same",
-	"restoreField":       "it only copies the variable that a variant names",
-	"mustPack":           "it only names a step",
-	"Args.setCount":      "it translates the parameters of recorded steps",
-}
-
-// Of other packages, only their names are known, since an installed program has no source of them. So the test follows no
-// epoch into one, and permits only those that cannot turn a value into a number or a text.
-var harmlessImports = []string{"bits", "cmp", "contract", "iter", "math", "slices", "sort"}
-
 var ownMisuse = sync.OnceValue(func() string { return firstMisuse(kraft.Source) })
 
-// firstMisuse returns the first misuse of an epoch in the files of package kraft, or "".
+// firstMisuse returns the first thing in the files of package kraft that the method cannot follow, or "".
 func firstMisuse(files fs.FS) string {
 	p, err := readProgram(files)
 	if err != nil {
@@ -54,34 +35,44 @@ func firstMisuse(files fs.FS) string {
 		if p.declarations[name] == nil {
 			return "the source lacks " + name
 		}
-		p.reach(name)
+		p.reach(name, use{isTrusted: true})
 	}
-	p.reach("init")
+	p.reach("init", use{})
 	for i := 0; i < len(p.reached); i++ { // the list grows
-		for _, declaration := range p.declarations[p.reached[i]] {
+		for _, declaration := range p.declarations[p.reached[i].name] {
 			if misuse := p.test(p.reached[i], declaration); misuse != "" {
 				return misuse
 			}
 		}
 	}
-	return ""
+	return p.changeOfTrusted()
 }
 
-// program is a package whose own names have types.
+// program is package kraft, with its types.
 type program struct {
 	positions *token.FileSet
+	texts     map[*token.File][]byte
 	pkg       *types.Package
 	info      types.Info
-	epoch     types.Type
-	// declarations has the functions and variables, by "name" or "Type.name". reached lists those that a search may use.
+	// declarations has the functions and variables, by "name" or "Type.name".
 	declarations map[string][]ast.Node
-	reached      []string
-	// revealing has the names of the fields and methods that yield an epoch or a writer.
-	revealing map[string]bool
+	// writers has, for a variable of the package, the declarations that assign to it or take its address.
+	writers map[string][]string
+	reached []use
+	// errors has what could not be typed. The compiler has accepted the files, so each is due to a gap in knownImports.
+	errors []types.Error
+}
+
+// use is a declaration that a search may run. A trusted one is tested too, as soon as tested code refers to it.
+type use struct {
+	name      string
+	isTrusted bool
 }
 
 func readProgram(files fs.FS) (*program, error) {
-	p := &program{positions: token.NewFileSet(), declarations: map[string][]ast.Node{}, revealing: map[string]bool{"Origin": true}}
+	p := &program{
+		positions: token.NewFileSet(), texts: map[*token.File][]byte{}, declarations: map[string][]ast.Node{}, writers: map[string][]string{},
+	}
 	names, err := fs.Glob(files, "*.go")
 	if err != nil {
 		return nil, err
@@ -96,24 +87,16 @@ func readProgram(files fs.FS) (*program, error) {
 		if err != nil {
 			return nil, err
 		}
-		parsed = append(parsed, file)
+		parsed, p.texts[p.positions.File(file.Pos())] = append(parsed, file), text
 	}
 	p.info = types.Info{
 		Types: map[ast.Expr]types.TypeAndValue{}, Defs: map[*ast.Ident]types.Object{}, Uses: map[*ast.Ident]types.Object{},
 		Instances: map[*ast.Ident]types.Instance{},
 	}
-	// The compiler has accepted these files, so each error is due to the missing imports.
-	p.pkg, _ = (&types.Config{Error: func(error) {}}).Check("kraft", p.positions, parsed, &p.info)
-	p.epoch = p.pkg.Scope().Lookup("Epoch").Type()
+	note := func(err error) { p.errors = append(p.errors, err.(types.Error)) }
+	p.pkg, _ = (&types.Config{Importer: knownImports, Error: note}).Check("kraft", p.positions, parsed, &p.info)
 	for _, file := range parsed {
 		p.addDeclarations(file)
-	}
-	for _, object := range p.info.Defs {
-		if field, ok := object.(*types.Var); ok && field.IsField() && p.hasEpoch(field.Type()) {
-			p.revealing[field.Name()] = true
-		} else if method, ok := object.(*types.Func); ok && p.hasEpoch(method.Signature().Results()) {
-			p.revealing[method.Name()] = true
-		}
 	}
 	return p, nil
 }
@@ -122,6 +105,12 @@ func (p *program) addDeclarations(file *ast.File) {
 	add := func(name *ast.Ident, n ast.Node) {
 		key := keyOf(p.info.Defs[name])
 		p.declarations[key] = append(p.declarations[key], n)
+		ast.PreorderStack(n, nil, func(n ast.Node, parents []ast.Node) bool {
+			if name, ok := n.(*ast.Ident); ok && p.isGlobal(p.info.Uses[name]) && isWritten(name, parents) {
+				p.writers[name.Name] = append(p.writers[name.Name], key)
+			}
+			return true
+		})
 	}
 	for _, declaration := range file.Decls {
 		switch d := declaration.(type) {
@@ -142,190 +131,107 @@ func (p *program) addDeclarations(file *ast.File) {
 // keyOf returns the name of a declaration.
 func keyOf(object types.Object) string {
 	if f, ok := object.(*types.Func); ok && f.Signature().Recv() != nil {
-		receiver := types.TypeString(f.Origin().Signature().Recv().Type(), func(*types.Package) string { return "" })
-		return strings.TrimPrefix(receiver, "*") + "." + f.Name()
+		receiver := types.TypeString(types.Unalias(pointee(f.Origin().Signature().Recv().Type())), func(*types.Package) string { return "" })
+		receiver, _, _ = strings.Cut(receiver, "[")
+		return receiver + "." + f.Name()
 	}
 	return object.Name()
 }
 
-func (p *program) reach(name string) {
-	if exempt[name] == "" && p.declarations[name] != nil && !slices.Contains(p.reached, name) {
-		p.reached = append(p.reached, name)
-	}
+func (p *program) isGlobal(object types.Object) bool {
+	_, isVariable := object.(*types.Var)
+	return isVariable && object.Parent() == p.pkg.Scope()
 }
 
-// reachMethods reaches the methods of a name in all types, for a call whose receiver is an interface, or has no known type.
-func (p *program) reachMethods(name string) {
-	for _, typeName := range p.pkg.Scope().Names() {
-		p.reach(typeName + "." + name)
-	}
-}
-
-// hasEpoch reports whether a type is Epoch, or holds one other than in a named field.
-func (p *program) hasEpoch(t types.Type) bool {
-	if t == nil || p.isEpoch(t) {
-		return t != nil
-	}
-	switch t := t.Underlying().(type) {
-	case *types.Map:
-		return p.hasEpoch(t.Key()) || p.hasEpoch(t.Elem())
-	case interface{ Elem() types.Type }:
-		return p.hasEpoch(t.Elem())
-	case *types.Signature:
-		return p.hasEpoch(t.Params()) || p.hasEpoch(t.Results())
-	case *types.Tuple:
-		return slices.ContainsFunc(slices.Collect(t.Variables()), func(v *types.Var) bool { return p.hasEpoch(v.Type()) })
+// isWritten reports whether a variable, or a part of it, is assigned to. Taking its address counts as that.
+func isWritten(e ast.Expr, parents []ast.Node) bool {
+	last := len(parents) - 1
+	switch parent := parents[last].(type) {
+	case *ast.ParenExpr, *ast.SelectorExpr, *ast.StarExpr:
+		return isWritten(parent.(ast.Expr), parents[:last])
+	case *ast.IndexExpr:
+		return parent.X == e && isWritten(parent, parents[:last])
+	case *ast.AssignStmt:
+		return slices.Contains(parent.Lhs, e)
+	case *ast.RangeStmt:
+		return parent.X != e
+	case *ast.UnaryExpr:
+		return parent.Op == token.AND
+	case *ast.IncDecStmt:
+		return true
 	}
 	return false
 }
 
-func (p *program) isEpoch(t types.Type) bool { return t != nil && types.Unalias(t) == p.epoch }
+// reach notes that a declaration refers to another.
+func (p *program) reach(name string, from use) {
+	callers, isUnused := unused[name]
+	if p.declarations[name] == nil || isUnused && slices.Contains(callers, from.name) {
+		return
+	}
+	u := use{name, slices.Contains(primitives, name) || from.isTrusted && p.isTrusted(name)}
+	if !slices.Contains(p.reached, u) {
+		p.reached = append(p.reached, u)
+		for _, writer := range p.writers[name] {
+			p.reach(writer, use{isTrusted: true})
+		}
+	}
+}
 
-// test returns the first misuse in a declaration, and reaches what it refers to. It skips the arguments of panic.
-func (p *program) test(name string, declaration ast.Node) (misuse string) {
+// test returns the first misuse in a declaration, and reaches what it refers to. It skips the arguments of panic, which ends a search.
+func (p *program) test(u use, declaration ast.Node) (misuse string) {
+	refuse := func(pos token.Pos, failed string) {
+		if at := p.positions.Position(pos); misuse == "" && failed != "" && !u.isTrusted {
+			misuse = fmt.Sprintf("%s (%s:%d) %s", u.name[strings.LastIndex(u.name, ".")+1:], at.Filename, at.Line, failed)
+		}
+	}
+	var skipped []ast.Node
 	ast.PreorderStack(declaration, nil, func(n ast.Node, parents []ast.Node) bool {
-		if misuse != "" || p.isCallOf(n, "panic") || p.isNextEpoch(n, parents) {
+		if call, ok := n.(*ast.CallExpr); ok && p.builtinOf(call) == "panic" {
+			skipped = append(skipped, n)
 			return false
 		}
-		p.reachFrom(n)
-		if failed := p.misuseIn(name, n, parents); failed != "" {
-			at := p.positions.Position(n.Pos())
-			misuse = fmt.Sprintf("%s (%s:%d) %s", name[strings.LastIndex(name, ".")+1:], at.Filename, at.Line, failed)
+		p.reachFrom(u, n)
+		if e, ok := n.(ast.Expr); ok && !u.isTrusted {
+			refuse(e.Pos(), p.misuseIn(e, parents))
 		}
 		return true
 	})
+	for _, err := range p.errors {
+		if has := func(n ast.Node) bool { return n.Pos() <= err.Pos && err.Pos < n.End() }; has(declaration) && !slices.ContainsFunc(skipped, has) {
+			refuse(err.Pos, "uses another package in a way that the search by rounds cannot read")
+		}
+	}
 	return misuse
 }
 
-func (p *program) reachFrom(n ast.Node) {
-	switch n := n.(type) {
-	case *ast.SelectorExpr:
-		if t := p.info.TypeOf(n.X); p.info.Uses[n.Sel] == nil && p.importOf(n) == "" || t != nil && types.IsInterface(t) {
-			p.reachMethods(n.Sel.Name)
-		}
-	case *ast.Ident:
-		object := p.info.Uses[n]
-		if _, isFunc := object.(*types.Func); isFunc || object != nil && object.Parent() == p.pkg.Scope() {
-			p.reach(keyOf(object))
-		}
-	}
-}
-
-// importOf returns the name of the package from which an expression selects, or "".
-func (p *program) importOf(e ast.Expr) string {
-	if s, ok := e.(*ast.SelectorExpr); ok {
-		if name, ok := s.X.(*ast.Ident); ok {
-			if imported, ok := p.info.Uses[name].(*types.PkgName); ok {
-				return imported.Imported().Name()
-			}
-		}
-	}
-	return ""
-}
-
-// isCallOf reports whether a node calls a function or a method with one of some names.
-func (p *program) isCallOf(n ast.Node, names ...string) bool {
-	call, ok := n.(*ast.CallExpr)
-	return ok && slices.Contains(names, types.ExprString(call.Fun))
-}
-
-// isNextEpoch reports whether a node is the sum in c.becomeUnattached(r, r.Election.Epoch+1), or in the Election of c.elect(r, …).
-func (p *program) isNextEpoch(n ast.Node, parents []ast.Node) bool {
-	sum, ok := n.(*ast.BinaryExpr)
-	if !ok || types.ExprString(sum) != "r.Election.Epoch + 1" {
-		return false
-	}
-	for _, parent := range slices.Backward(parents) {
-		switch parent := parent.(type) {
-		case *ast.KeyValueExpr, *ast.CompositeLit:
-		case *ast.CallExpr:
-			return p.isCallOf(parent, "c.becomeUnattached", "c.elect") && types.ExprString(parent.Args[0]) == "r"
-		default:
-			return false
-		}
-	}
-	return false
-}
-
-// misuseIn returns what is wrong with one node of a declaration, or "".
-func (p *program) misuseIn(name string, n ast.Node, parents []ast.Node) string {
-	e, ok := n.(ast.Expr)
+func (p *program) reachFrom(u use, n ast.Node) {
+	name, ok := n.(*ast.Ident)
 	if !ok {
-		return ""
+		return
 	}
-	switch e := e.(type) {
-	case *ast.SelectorExpr:
-		return p.misuseInSelector(name, e, parents)
-	case *ast.CallExpr:
-		if misuse := p.misuseInCall(e); misuse != "" {
-			return misuse
+	switch object := p.info.Uses[name].(type) {
+	case *types.Func:
+		if receiver := object.Signature().Recv(); receiver != nil && types.IsInterface(receiver.Type()) {
+			for _, typeName := range p.pkg.Scope().Names() {
+				p.reach(typeName+"."+object.Name(), u)
+			}
+		} else if object.Pkg() == p.pkg {
+			p.reach(keyOf(object), u)
 		}
-	case *ast.Ident:
-		if slices.ContainsFunc(slices.Collect(p.info.Instances[e].TypeArgs.Types()), p.hasEpoch) {
-			return "passes an epoch to generic code"
+	case *types.Var:
+		if p.isGlobal(object) {
+			p.reach(object.Name(), u)
 		}
 	}
-	return p.misuseOfValue(e, parents[len(parents)-1])
 }
 
-func (p *program) misuseInSelector(name string, e *ast.SelectorExpr, parents []ast.Node) string {
-	imported, object := p.importOf(e), p.info.Uses[e.Sel]
-	switch {
-	case imported != "" && !slices.Contains(harmlessImports, imported):
-		return "uses package " + imported + ", which may turn an epoch into another type"
-	case imported == "" && object == nil && p.revealing[e.Sel.Name]:
-		return "reads " + e.Sel.Name + " from a result of another package: assign that to a variable with a declared type first"
-	case e.Sel.Name == "Origin" && name != "Run.sameRecords": // that compares the epochs too
-		return "reads who wrote a record"
-	case e.Sel.Name == "Epochs" && p.isEpoch(p.info.TypeOf(e)):
-		return "reads a number of epochs"
-	}
-	return p.misuseOfValue(e, parents[len(parents)-1])
-}
-
-func (p *program) misuseInCall(call *ast.CallExpr) string {
-	callee := p.info.Types[call.Fun]
-	if callee.IsType() {
-		from := p.info.TypeOf(call.Args[0])
-		if (p.hasEpoch(callee.Type) || p.hasEpoch(from)) && (from == nil || !types.Identical(callee.Type, from)) {
-			return "converts between an epoch and another type"
+// builtinOf returns the name of the built-in function that a call calls, or "".
+func (p *program) builtinOf(call *ast.CallExpr) string {
+	if name, ok := ast.Unparen(call.Fun).(*ast.Ident); ok {
+		if builtin, ok := p.info.Uses[name].(*types.Builtin); ok {
+			return builtin.Name()
 		}
-		return ""
-	}
-	_, isOwn := callee.Type.(*types.Signature)
-	if isOwn && !callee.IsBuiltin() || p.isCallOf(call, "min", "max", "append", "len", "new", "cmp.Compare") {
-		return ""
-	}
-	if slices.ContainsFunc(call.Args, func(arg ast.Expr) bool { return p.hasEpoch(p.info.TypeOf(arg)) }) {
-		return "passes an epoch to " + types.ExprString(call.Fun)
-	}
-	return ""
-}
-
-// misuseOfValue returns what is wrong with the use of an expression in its parent, if it is an epoch.
-func (p *program) misuseOfValue(e ast.Expr, parent ast.Node) string {
-	value := p.info.Types[e]
-	if !value.IsValue() || !p.isEpoch(value.Type) {
-		return ""
-	}
-	isArithmetic := false
-	switch parent := parent.(type) {
-	case *ast.BinaryExpr:
-		isArithmetic = parent.Op.Precedence() != token.EQL.Precedence()
-	case *ast.UnaryExpr:
-		isArithmetic = parent.Op != token.AND
-	case *ast.AssignStmt:
-		isArithmetic = parent.Tok != token.ASSIGN && parent.Tok != token.DEFINE
-	case *ast.IncDecStmt, *ast.SliceExpr, *ast.IndexExpr:
-		isArithmetic = true
-	case *ast.RangeStmt:
-		isArithmetic = parent.X == e
-	}
-	switch {
-	case isArithmetic:
-		return "computes with an epoch"
-	case value.Value != nil && constant.Sign(value.Value) != 0:
-		return "uses the epoch " + value.Value.String()
 	}
 	return ""
 }

@@ -1,6 +1,7 @@
 package rounds
 
 import (
+	"fmt"
 	"io/fs"
 	"strings"
 	"testing"
@@ -12,26 +13,50 @@ import (
 	"github.com/quorate/quorate/spec/kraft"
 )
 
-// withCondition returns the source with a further condition under which a candidate leads, and further declarations.
-func withCondition(t *testing.T, condition, declarations string) fs.FS {
-	files := fstest.MapFS{"kip.go": {Data: []byte("package kraft\nimport (\"fmt\"; \"slices\")\n" + declarations +
-		"\nfunc wins(c *Ctx, r *Replica) bool { " + condition + " }")}}
+// edited returns the source with each occurrence of a text replaced.
+func edited(t *testing.T, old, changed string) fstest.MapFS {
+	files, count := fstest.MapFS{}, 0
 	names, err := fs.Glob(kraft.Source, "*.go")
 	require.NoError(t, err)
 	for _, name := range names {
 		text, err := fs.ReadFile(kraft.Source, name)
 		require.NoError(t, err)
-		edited := strings.Replace(string(text), "HasMajority, c.Rules.VotesSuffice(c, r)", "HasMajority, wins(c, r)", 1)
-		files[name] = &fstest.MapFile{Data: []byte(edited)}
+		count += strings.Count(string(text), old)
+		files[name] = &fstest.MapFile{Data: []byte(strings.ReplaceAll(string(text), old, changed))}
 	}
+	require.Positive(t, count, old)
 	return files
 }
 
+// withCondition returns the source with another condition under which a candidate leads, and further declarations.
+func withCondition(t *testing.T, condition, declarations string) fs.FS {
+	const imports = `import ("fmt"; "iter"; "math"; "slices"; "github.com/quorate/quorate/checker/contract")`
+	files := edited(t, "HasMajority, c.Rules.VotesSuffice(c, r)", "HasMajority, wins(c, r)")
+	files["kip.go"] = &fstest.MapFile{Data: fmt.Appendf(nil, "package kraft\n%s\n%s\nfunc wins(c *Ctx, r *Replica) bool { %s }", imports, declarations, condition)}
+	return files
+}
+
+func TestTrustedCodeIsPinned(t *testing.T) {
+	require.Empty(t, firstMisuse(kraft.Source))
+	for old, changed := range map[string]string{
+		"if !s.Ctx.Understands(m) {":  "if m.Epoch = r.Election.Epoch; !s.Ctx.Understands(m) {",
+		"add(ActionDrop, 0)":          "add(ActionDrop, 0, Msg{Dst: m.Src})",
+		"s.Ctx = contextOf(m)":        "s.Ctx = contextOf(m); s.Ctx.Rejoins = true",
+		"a.Origin == b.Origin &&":     "a.Origin != b.Origin &&",
+		"majority := voters.Len()/2 ": "majority := voters.Len() ",
+	} {
+		assert.Contains(t, firstMisuse(edited(t, old, changed)), "set trustedDigest", changed)
+	}
+	assert.Empty(t, firstMisuse(edited(t, "is a log: the LeaderChange record", "is another legend")))
+	assert.Empty(t, firstMisuse(edited(t, "// Try runs one action", "// Try takes one action")))
+}
+
 func TestMisusesOfEpochs(t *testing.T) {
+	const anywhere = "in the code that it calls"
 	for _, c := range []struct{ condition, declarations, misuse string }{
 		{"return r.Election.Epoch == 7", "", "uses the epoch 7"},
 		{"return r.Election.Epoch == seven", "const seven = 7", "uses the epoch 7"},
-		{"return r.Election.Epoch == seven", "var seven Epoch = 7", "uses the epoch 7"},
+		{"return r.Election.Epoch == seven", "var seven Epoch = 7", "keeps an epoch outside the state"},
 		{"return r.Election == Election{Epoch: 7}", "", "uses the epoch 7"},
 		{"switch r.Stored.Epoch { case 7: return true }; return false", "", "uses the epoch 7"},
 		{"return r.Election.Epoch-r.Log.LastEpoch() > r.Log.LastEpoch()", "", "computes with an epoch"},
@@ -44,19 +69,42 @@ func TestMisusesOfEpochs(t *testing.T) {
 		{"return *(*int32)(&r.Election.Epoch) == 7", "", "converts between an epoch and another type"},
 		{"return isSeven(r.Election.Epoch)", "func isSeven[T ~int32](x T) bool { return x == 7 }", "passes an epoch to generic code"},
 		{"return len(make([]int, r.Election.Epoch)) == 7", "", "passes an epoch to make"},
-		{"return slices.Max([]Epoch{r.Election.Epoch}) == 7", "", "passes an epoch to slices.Max"},
-		{"return slices.Clone(r.Log.Runs())[0].Epoch == 7", "", "reads Epoch from a result of another package"},
-		{"return fmt.Sprint(r.Election) == `{7}`", "", "uses package fmt"},
+		{"return slices.Max([]Epoch{r.Election.Epoch}) == 7", "", "(passes an epoch to generic code|uses another package)"},
+		{"return slices.Clone(r.Log.Runs())[0].Epoch == 7", "", "uses the epoch 7"},
+		{"return fmt.Sprint(r.Election) == `{7}`", "", "uses fmt.Sprint, which"},
 		{"var j judge = r; return j.late()", "type judge interface{ late() bool }\nfunc (r *Replica) late() bool { return r.Stored.Epoch > 7 }", "uses the epoch 7"},
-		{"return r.Log.LastRun().Origin == r.ID", "", "reads who wrote a record"},
+		{"return r.Log.LastRun().Origin == r.ID", "", "reads or sets who wrote a record"},
+		{"return r.Election.Epoch == contract.MaxProcesses-2", "", "uses the epoch 5"},
+		{"return r.Election.Epoch == math.MaxInt8", "", "uses math.MaxInt8, which"},
+		{"return r.Election.Epoch == last", "const last = math.MaxInt8", "uses last, which"},
+		{"for e := range epochs(r) { return e == 7 }; return false", "func epochs(*Replica) iter.Seq[Epoch] { return nil }", "uses "},
+		{"var e Epoch; for e = range 7 {}; return e == r.Election.Epoch", "", "computes with an epoch"},
+		{"return late(r)", "var late func(*Replica) bool\nfunc set() { late = func(r *Replica) bool { return r.Stored.Epoch > 7 } }", "uses the epoch 7"},
+		{"defer func() { recover() }(); panic(fmt.Sprint(r.Election))", "", "recovers from a panic"},
+		{"return mustPack(0, Args{Accepted: r.Election.Epoch}) == 7", "", anywhere},
+		{"return c.SkipEpochs(new(*r), Args{}, nil)", "", anywhere},
+		{"return c.Take(ActionSkipEpochs, new(*r), nil, Args{}, nil)", "", anywhere},
+		{"return new(Ctx).nextEpoch(r) == r.Stored.Epoch", "", "makes a context of its own"},
+		{"own := *c; return own.nextEpoch(r) == r.Stored.Epoch", "", "makes a context of its own"},
+		{"return []*Ctx{{}}[0].nextEpoch(r) == r.Stored.Epoch", "", "makes a context of its own"},
+		{"return fresh(c).nextEpoch(r) == r.Stored.Epoch", "func fresh[T any](*T) *T { return new(T) }", "makes a context of its own"},
+		{"c.onMake = nil; return true", "", "evades the audit"},
+		{"run := r.Log.At(0); return run.sameRecords(Run{Origin: r.ID})", "", "reads or sets who wrote a record"},
+		{"run := r.Log.At(0); return run == Run{Count: 1, Epoch: run.Epoch}", "", "makes a record without ownRun"},
+		{"run := c.ownRun(r, Data, 1); run.Epoch = r.Log.LastEpoch(); return run == r.Log.At(0)", "", "changes the epoch of a record"},
+		{"return like(r.Log.At(0)).Count > 0", "type like Run", "imitates the type Run"},
+		{"return r.Log.runs[0].Count > 7", "", "reads the encoding of a log"},
 
 		{"return max(r.Election.Epoch, r.Log.LastEpoch()) >= r.Stored.Epoch && r.Stored.Epoch != 0", "", ""},
 		{"return true", "func unused(r *Replica) string { return fmt.Sprint(r.Election.Epoch + 7) }", ""},
 	} {
 		misuse := firstMisuse(withCondition(t, c.condition, c.declarations))
-		if c.misuse == "" {
+		switch c.misuse {
+		case "":
 			assert.Empty(t, misuse, c.condition)
-		} else {
+		case anywhere:
+			assert.Regexp(t, `^\w+ \(spec/kraft/\w+.go:\d+\) `, misuse, c.condition)
+		default:
 			assert.Regexp(t, `^\w+ \(spec/kraft/kip.go:\d+\) `+c.misuse, misuse, c.condition)
 		}
 	}

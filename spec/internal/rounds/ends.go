@@ -1,0 +1,103 @@
+package rounds
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/checker/contract"
+	"github.com/quorate/quorate/spec/kraft"
+)
+
+// This file tests what lies outside the rounds: epoch 0 before them, and the rests between them.
+
+// testEpochZero requires that nothing lasting happens before the first round. It gives every message to every replica.
+func (t *omittedTests) testEpochZero() {
+	var replicas []kraft.Replica
+	t.model.Init(func(initial []kraft.Replica, _ []kraft.Msg, _ kraft.Ghost) {
+		replicas = slices.DeleteFunc(initial, func(r kraft.Replica) bool { return r.Election.Epoch > 0 })
+	})
+	messages := []kraft.Msg{{}} // the zero value stands for the local steps
+	for size := 0; size < len(replicas)+len(messages) && t.failure == ""; {
+		size = len(replicas) + len(messages)
+		for _, r := range replicas {
+			t.noteValues(&r)
+			t.addReplica(&r)
+			for _, m := range messages {
+				if c := (call{r, m}); c.message() == nil || m.Dst == r.ID {
+					replicas, messages = t.stepsInEpochZero(&c, replicas, messages)
+				}
+			}
+		}
+	}
+	for _, a := range replicas {
+		violated := violatedBy(&a, new(history))
+		for _, b := range replicas {
+			if a.ID != b.ID {
+				violated = violated.Or(claimed(kraft.ViolatedByPair(&a, &b)))
+			}
+		}
+		if violated.Any() {
+			t.refuse(0, "%s may be violated in epoch 0", kraft.AllProperties[violated.Lowest()].Name)
+		}
+	}
+}
+
+// stepsInEpochZero tests the steps of a call, and adds their results to those that are known.
+func (t *omittedTests) stepsInEpochZero(c *call, replicas []kraft.Replica, messages []kraft.Msg) ([]kraft.Replica, []kraft.Msg) {
+	before, _ := t.Rest(&c.r)
+	for _, step := range t.stepsOf(&c.r, c.message(), &t.real) {
+		if t.testStep(&c.r, c.message(), &step); step.Next.Election.Epoch != 0 {
+			continue
+		}
+		if after, _ := t.Rest(&step.Next); after != before || step.Observe || violatedIn(&step).Any() {
+			t.refuse(0, "%s has an effect in epoch 0", actionOf(&step))
+		}
+		if !slices.Contains(replicas, step.Next) {
+			replicas = append(replicas, step.Next)
+		}
+		if sent := step.Sends[0]; !slices.Contains(messages, sent) {
+			t.addMessage(&sent, fromBehind)
+			var fates contract.Fates[kraft.Msg]
+			t.model.Network(&sent, &fates)
+			messages = append(messages, sent)
+			for _, fate := range fates.List {
+				messages = append(messages, fate.Becomes[:fate.N]...)
+			}
+		}
+	}
+	return replicas, messages
+}
+
+// testReplica tests what the search assumes of a replica without taking a step.
+func (t *omittedTests) testReplica(r *kraft.Replica, renamings []contract.Perm) {
+	rest, used := t.Rest(r)
+	switch {
+	case rest.Log != r.Log || rest.Disk != r.Disk || rest.HighWatermark != r.HighWatermark || rest.LogStart != r.LogStart ||
+		rest.Snapshots != r.Snapshots || rest.Voters != r.Voters:
+		t.refuse(0, "a replica that is %s changes its log, its snapshots or its high watermark when it hears of a later epoch", r.Role)
+	case used&^replicaFields.used(r) != 0:
+		t.refuse(0, "a replica that is %s keeps the number of the next epoch that it hears of", r.Role)
+	}
+	for _, p := range renamings {
+		if renamed, _ := t.Rest(new(t.model.PermuteProcess(p, r))); renamed != t.model.PermuteProcess(p, &rest) && t.failure == "" {
+			t.refuse(0, "what a replica keeps for later epochs depends on the names of replicas")
+			t.audit.isAsymmetric = true
+		}
+	}
+	own := violatedBy(r, new(history))
+	t.withPreVotes(r, func(with *kraft.Replica) {
+		if more := violatedBy(with, new(history)).Without(own); more.Any() {
+			t.refuse(preVotes, "%s depends on pre-votes", kraft.AllProperties[more.Lowest()].Name)
+		}
+	})
+}
+
+// withOwnWriter returns a replica whose records of its own epoch have their writer again, as in the search.
+func withOwnWriter(r *kraft.Replica) *kraft.Replica {
+	r = new(*r)
+	replicaFields.eachRun(r, func(run *kraft.Run) {
+		if run.Epoch == r.Election.Epoch {
+			run.Origin = r.Election.Leader
+		}
+	})
+	return r
+}

@@ -1,0 +1,127 @@
+package rounds
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/scanner"
+	"go/token"
+	"go/types"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/checker/contract"
+)
+
+// This file lists the code about which the argument in docs/rounds.md was made, and which no rule can test: how a model offers
+// and delivers, the history, the guarantees, and a few primitives. The protocol's actions and rules are not among it.
+
+// trustedDigest identifies that code, apart from its comments and texts. After a change, read the argument again, and then update this.
+const trustedDigest = "8ed21fbc8bba5fe2"
+
+var (
+	// All of these files is trusted, and so are the methods of these types. Actions cannot call such code without its being tested.
+	trustedFiles = []string{"invariants.go", "model_rounds.go", "model_system.go", "prop_history.go"}
+	trustedTypes = []string{"Ghost", "System"}
+
+	// primitives break a rule, but show no caller the value of an epoch or the writer of a record. The audit watches the first two.
+	primitives = []string{
+		"Ctx.nextEpoch", "Ctx.ownRun", "Ctx.Require", "Run.sameRecords",
+		"CommonPrefix", "Log.Append", "Log.Runs", "Log.arrayRuns", "Log.pack", "Log.set", "Log.unpack",
+	}
+
+	// unused has the functions whose results no step of a round depends on, with the only declarations that may refer to them.
+	unused = map[string][]string{
+		// Model.Check refuses the constants that offer these.
+		"Ctx.SkipEpochs": {"ActionTable"}, "skips": {"offers"}, "Ctx.RestoreOldDisk": {"ActionTable"},
+		"Model.MayStand": {"System.beyond"},
+		// These name a step, translate a recorded one, and copy the variable that a variant names.
+		"mustPack": {"System.Try"}, "Args.setCount": {"ActionID.withCurrentArgs"}, "restoreField": {"System.Take"},
+	}
+)
+
+// isTrusted reports whether the digest covers a declaration.
+func (p *program) isTrusted(name string) bool {
+	receiver, _, isMethod := strings.Cut(name, ".")
+	file := path.Base(p.positions.Position(p.declarations[name][0].Pos()).Filename)
+	return slices.Contains(trustedFiles, file) || isMethod && slices.Contains(trustedTypes, receiver) ||
+		slices.Contains(primitives, name) || unused[name] != nil || name == "Ctx.Take"
+}
+
+// changeOfTrusted says what to do if the trusted code has changed, and is "" otherwise.
+func (p *program) changeOfTrusted() string {
+	sum := sha256.New()
+	for _, name := range slices.Sorted(maps.Keys(p.declarations)) {
+		if name == "_" || !p.isTrusted(name) {
+			continue
+		}
+		for _, n := range p.declarations[name] {
+			file := p.positions.File(n.Pos())
+			text := p.texts[file][file.Offset(n.Pos()):file.Offset(n.End())]
+			var s scanner.Scanner
+			s.Init(token.NewFileSet().AddFile("", -1, len(text)), text, nil, 0)
+			for _, kind, literal := s.Scan(); kind != token.EOF; _, kind, literal = s.Scan() {
+				if kind == token.STRING {
+					literal = ""
+				}
+				fmt.Fprintln(sum, kind, literal)
+			}
+		}
+	}
+	if digest := fmt.Sprintf("%.8x", sum.Sum(nil)); digest != trustedDigest {
+		return "the model, its history or a guarantee has changed: if the argument in docs/rounds.md still holds, set trustedDigest in " +
+			"spec/internal/rounds/trusted.go to " + digest
+	}
+	return ""
+}
+
+// declared has the declarations of other packages, by import path.
+type declared map[string]string
+
+// knownImports has all of them that tested code may use. None can turn a value into a number or a text. They are written out,
+// because an installed program has no source of other packages. Their bodies are not read.
+var knownImports = declared{
+	"cmp":       "func Or[T comparable](...T) T {}",
+	"math/bits": `func OnesCount8(uint8) int {}; func TrailingZeros8(uint8) int {}; func Len8(uint8) int {}`,
+	"sort":      "func Search(int, func(int) bool) int {}",
+	"slices": `
+		func Clone[S ~[]E, E any](S) S {}
+		func Concat[S ~[]E, E any](...S) S {}
+		func Contains[S ~[]E, E comparable](S, E) bool {}
+		func ContainsFunc[S ~[]E, E any](S, func(E) bool) bool {}
+		func DeleteFunc[S ~[]E, E any](S, func(E) bool) S {}
+		func Equal[S ~[]E, E comparable](S, S) bool {}
+		func Index[S ~[]E, E comparable](S, E) int {}
+		func IndexFunc[S ~[]E, E any](S, func(E) bool) int {}
+		func Max[S ~[]E, E ~int | ~int64 | ~uint8](S) E {}
+		func Min[S ~[]E, E ~int | ~int64 | ~uint8](S) E {}
+		func Reverse[S ~[]E, E any](S) {}
+		func Sort[S ~[]E, E ~int | ~int64 | ~uint8](S) {}
+		func SortFunc[S ~[]E, E any](S, func(E, E) int) {}`,
+	"github.com/quorate/quorate/checker/contract": fmt.Sprintf(`
+		const MaxProcesses, MaxBudgets = %d, %d
+		type Budget uint8
+		type Props uint64
+		type MoreProps uint64
+		type PropSet struct { First Props; More MoreProps }
+		func (Props) If(bool) Props {}
+		func (MoreProps) If(bool) MoreProps {}
+		func (PropSet) Or(PropSet) PropSet {}`, contract.MaxProcesses, contract.MaxBudgets),
+}
+
+// Import implements types.Importer.
+func (d declared) Import(importPath string) (*types.Package, error) {
+	if d[importPath] == "" {
+		return nil, errors.New("not among the known imports")
+	}
+	positions := token.NewFileSet()
+	file, err := parser.ParseFile(positions, "", "package "+path.Base(importPath)+"\n"+d[importPath], parser.SkipObjectResolution)
+	if err != nil {
+		return nil, err
+	}
+	return (&types.Config{IgnoreFuncBodies: true}).Check(importPath, positions, []*ast.File{file}, nil)
+}
