@@ -18,6 +18,7 @@ import (
 // condition that the edit is switched on.
 type edit struct {
 	name, file, at, code string
+	also                 []edit
 	settings             map[string]string
 	verdict              string
 }
@@ -97,9 +98,14 @@ var edits = []edit{
 		verdict: "refused: a replica that is Leader changes its log",
 	},
 	{
-		name: "a restart in epoch 0 sets a candidate's variable", file: "environment.go", at: "	r.Election = r.Stored\n	role :=",
-		code:    "if EDIT && r.Stored.Epoch == 0 { defer func() { r.Granted = SetOf(r.ID) }() }",
-		verdict: "refused: RoleFieldsClear may be violated in epoch 0",
+		name: "a restart in epoch 0 writes a record that is dropped later", file: "environment.go", at: "	r.Election = r.Stored\n	role :=",
+		code: "if EDIT && r.Stored.Epoch == 0 { r.Log.Append(c.ownRun(r, Data, 1)) }",
+		also: []edit{
+			{file: "environment.go", at: "	var logs []Log\n", code: "if EDIT && r.Election.Epoch == 0 { return []Log{r.Disk} }"},
+			{file: "fetch.go", at: "	if !c.Require(IsUp, r.Role != Down) ||\n		!c.Require(SomethingToFlush", code: "if EDIT && r.Election.Epoch == 0 { return false }"},
+			{file: "transition.go", at: "		r.Life = 0\n", code: "if EDIT && r.Election.Epoch == 0 { r.Log.TruncateTo(0) }"},
+		},
+		verdict: "refused: LogMatching may be violated in epoch 0",
 	},
 	{
 		name: "B's follower drops its log with two pre-votes", file: "election.go", at: "	leaveRole(r)\n	r.Role = Unattached\n	c.resetTimer()",
@@ -159,8 +165,10 @@ func TestEdits(t *testing.T) {
 			"func init() { switchOn = func(edit int) { kraft.Edit = edit } }\n",
 	}
 	for i, e := range edits {
-		code := strings.ReplaceAll(e.code, "EDIT", fmt.Sprint("Edit == ", i+1))
-		require.NoError(t, files.Replace(root, "spec/kraft/"+e.file, e.at, code+"\n"+e.at), e.name)
+		for _, part := range append(e.also, e) {
+			code := strings.ReplaceAll(part.code, "EDIT", fmt.Sprint("Edit == ", i+1))
+			require.NoError(t, files.Replace(root, "spec/kraft/"+part.file, part.at, code+"\n"+part.at), e.name)
+		}
 	}
 	path, err := files.Write(root, t.TempDir())
 	require.NoError(t, err)
