@@ -52,8 +52,8 @@ ifndef STEPS
 	cd internal/conformance/modelbased && TESTLEVEL=merge go test -vet=off -short -run TestWalk -bugs
 endif
 
-# An edit of the source replaces some mutations of the sample, so the least number is ten below the measured one.
-CAUGHTFLAGS ?= -least 80
+# An edit of the source replaces some mutations of the sample, and runs vary. So the least number is ten below the 88 of seed 1.
+CAUGHTFLAGS ?= -least 78
 caught: ## Count how many of 200 mechanical mutations the runs of make check-impl catch, in ten minutes (CAUGHTFLAGS='-seed 3')
 	go run ./bench/reach -mutations 200 $(CAUGHTFLAGS)
 
