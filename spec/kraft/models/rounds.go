@@ -13,6 +13,10 @@ var roundModels = []kraft.Model{
 		LongestLog: 1, PreVote: kraft.All(3), Crashes: 1, Resigns: 1,
 	}),
 	byRounds(kraft.Model{
+		Name: "rounds-long", Why: "logs of three records, with crashes", Deep: true,
+		LongestLog: 3, Records: 1, Crashes: 1,
+	}),
+	byRounds(kraft.Model{
 		Name: "rounds-snapshots", Why: "snapshots and the log start, with crashes", Deep: true,
 		LongestLog: 2, Records: 1, Crashes: 1, Snapshots: 1,
 	}),
