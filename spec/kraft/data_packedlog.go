@@ -23,6 +23,9 @@ func (l *Log) pack(runs []Run) {
 		if r.Count > math.MaxUint8 || r.Epoch > math.MaxUint8 {
 			panic(modelError("the log has more than %d runs of records, and a count or an epoch above 255", maxRuns))
 		}
+		if r.Origin == Nobody { // as in the tests of the search by rounds, where no count may show an epoch
+			panic(modelError("the log has more than %d runs of records, and one without a writer", maxRuns))
+		}
 	}
 	l.n = uint32(len(runs))
 	copy(l.runs[:], runs)

@@ -6,6 +6,7 @@ package kraft
 // concurrent use.
 func (s *System) ContextOf(id ID) Ctx {
 	c := contextOf(s.model)
+	c.onMake = s.Ctx.onMake
 	if s.variant.DropGuard != NoGuard {
 		c.Trial = new(Trial)
 	}

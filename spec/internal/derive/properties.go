@@ -78,9 +78,9 @@ func (p *protocol) isOnFormula(d directive) bool {
 	return is
 }
 
-// readFormula reads the formula on which a directive stands. Each needs its own option sorted.
+// readFormula reads the formula on which a directive stands. The options sorted and leaders apply only to that formula.
 func (p *protocol) readFormula(q *property, d directive) {
-	fn := d.on
+	fn, options := d.on, strings.Fields(d.text)
 	var names, allowed []string
 	for _, parameter := range parametersIn(fn.Type.Params) {
 		names = append(names, parameter.name)
@@ -112,23 +112,25 @@ func (p *protocol) readFormula(q *property, d directive) {
 		p.refuseHiddenReads(q, fn)
 	}
 	if q.Kind != "Sometimes" {
-		p.readReads(q, fn)
+		p.readReads(q, fn, slices.Contains(options, "leaders"))
 		q.NeedsBeginning = q.NeedsBeginning || slices.Contains(names, "g") && !q.options["resumable"]
 		relatesReplicas := slices.Contains(names, "g") || f.Scope == "pair" || f.Scope == "history"
-		q.NeedsRealOrder = q.NeedsRealOrder || relatesReplicas && !slices.Contains(strings.Fields(d.text), "sorted")
+		q.NeedsRealOrder = q.NeedsRealOrder || relatesReplicas && !slices.Contains(options, "sorted")
 	}
 }
 
 // readReads notes the variables that a formula reads. With the option leaders, it reads Role and Election only to tell which
 // epoch a replica leads, which every outline keeps.
-func (p *protocol) readReads(q *property, fn *ast.FuncDecl) {
+func (p *protocol) readReads(q *property, fn *ast.FuncDecl, isOfLeaders bool) {
 	p.reach(fn, func(in *ast.FuncDecl, n ast.Node) {
 		v := find(p.Variables, func(v *field) bool { return member(in, n) == "Replica."+v.Name })
-		if v == nil || slices.Contains(q.Reads, v) {
+		if v == nil {
 			return
 		}
-		q.Reads = append(q.Reads, v)
-		isKept := q.options["leaders"] && (v.Name == "Role" || v.Name == "Election")
+		if !slices.Contains(q.Reads, v) {
+			q.Reads = append(q.Reads, v)
+		}
+		isKept := isOfLeaders && (v.Name == "Role" || v.Name == "Election")
 		v.Checked = v.Checked || q.Kind == "Invariant" && !isKept
 		q.NeedsBeginning = q.NeedsBeginning || v.Named && v.Unrecorded
 	})

@@ -2,6 +2,7 @@ package rounds
 
 import (
 	"fmt"
+	"reflect"
 	"slices"
 
 	"github.com/quorate/quorate/checker/contract"
@@ -61,9 +62,20 @@ func (a *audit) run(renamings []contract.Perm, isCanceled func() bool) (failure 
 		}
 		a.omitted.testEpochZero()
 	}
+	a.testRules()
 	a.calls.run(renamings, isDone)
 	a.omitted.run(renamings, isDone)
 	return a.failure
+}
+
+// testRules requires that the rules are those whose source is tested, unless the variant says otherwise.
+func (a *audit) testRules() {
+	clean := reflect.ValueOf(kraft.CleanRules()).Elem()
+	for rule, value := range reflect.ValueOf(a.model.ContextOf(kraft.ReplicaA).Rules).Elem().Fields() {
+		if a.Untested() == "" && value.Kind() == reflect.Func && value.Pointer() != clean.FieldByIndex(rule.Index).Pointer() {
+			a.refuse(0, "the rule %s is replaced outside CleanRules", rule.Name)
+		}
+	}
 }
 
 // noteCall records a call of Local, or of Deliver if m is not nil. It reports false if the search must not go on from there.
@@ -90,6 +102,8 @@ func (a *audit) testMaking(action kraft.ActionID, r *kraft.Replica, isEpoch bool
 		a.refuse(0, "%s makes an epoch or a record for another replica, or after a change of epoch", action)
 	case isEpoch && a.model.received != nil:
 		a.refuse(0, "%s makes the next epoch when it handles a message", action)
+	case !isEpoch && actor.Election.Leader != actor.ID:
+		a.refuse(0, "%s makes records for a replica that has not been elected", action)
 	case !isEpoch:
 		a.hasMadeRecords = true
 	}
@@ -160,6 +174,8 @@ func epochCondition(r *kraft.Replica, m *kraft.Msg, step *step) string {
 	next, sent := &step.Next, &step.Sends[0]
 	before, after := r.Election.Epoch, next.Election.Epoch
 	switch {
+	case actionOf(step) == kraft.ActionSkipEpochs, actionOf(step) == kraft.ActionRestoreOldDisk:
+		return "is offered, although its source is not tested"
 	case after < before:
 		return "returns to an earlier epoch"
 	case next.Stored.Epoch != after:
@@ -183,8 +199,10 @@ func leaderCondition(r *kraft.Replica, m *kraft.Msg, step *step) string {
 		known = kraft.Nobody
 	}
 	isTold := m != nil && m.Epoch == next.Election.Epoch && leaderNamed(m) == leader && leader != r.ID
-	isElected := leader == r.ID && next.Role == kraft.Leader
+	isElected := leader == r.ID && next.Role == kraft.Leader && next.Election.Epoch == r.Election.Epoch
 	switch {
+	case next.Role == kraft.Leader && leader != r.ID:
+		return "leaves a leader that does not name itself"
 	case known == r.ID && leader != r.ID:
 		return "makes a leader forget that it has led"
 	case leader != known && leader != kraft.Nobody && !isTold && !isElected:

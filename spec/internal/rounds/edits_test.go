@@ -89,7 +89,7 @@ var edits = []edit{
 	},
 	{
 		name: "a stale announcement erases the leader's own records", file: "election.go", at: inAnnouncement,
-		code:    "if EDIT && m.Epoch < r.Election.Epoch && r.Log.LastRun() == c.ownRun(r, LeaderChange, 1) { r.Log.TruncateTo(0) }",
+		code:    "if EDIT && r.Role == Leader && m.Epoch < r.Election.Epoch && r.Log.LastRun() == c.ownRun(r, LeaderChange, 1) { r.Log.TruncateTo(0) }",
 		verdict: "refused: HandleBeginQuorumEpochRequest makes records for a message that the search leaves out",
 	},
 	{
@@ -99,7 +99,7 @@ var edits = []edit{
 	},
 	{
 		name: "a restart in epoch 0 writes a record that is dropped later", file: "environment.go", at: "	r.Election = r.Stored\n	role :=",
-		code: "if EDIT && r.Stored.Epoch == 0 { r.Log.Append(c.ownRun(r, Data, 1)) }",
+		code: "if EDIT && r.Stored.Epoch == 0 { r.Log.Append(Run{Count: 1, Kind: RecordKind(r.ID)}) }",
 		also: []edit{
 			{file: "environment.go", at: "	var logs []Log\n", code: "if EDIT && r.Election.Epoch == 0 { return []Log{r.Disk} }"},
 			{file: "fetch.go", at: "	if !c.Require(IsUp, r.Role != Down) ||\n		!c.Require(SomethingToFlush", code: "if EDIT && r.Election.Epoch == 0 { return false }"},
@@ -116,6 +116,26 @@ var edits = []edit{
 		name: "a pre-vote of no replica erases the vote", file: "election.go", at: inTally,
 		code:    "if EDIT && r.Role == Prospective && m.PreVote && m.Granted { if r.Granted.Has(7) { r.Election.Voted = Nobody }; r.Granted = r.Granted.With(7) }",
 		verdict: "violates ",
+	},
+	{
+		name: "a candidate sends a record", file: "election.go", at: "	m.Offset, m.LastEpoch = r.Log.End(), r.Log.LastEpoch()\n",
+		code:    "if EDIT && r.Role == Candidate { m.Records.Append(c.ownRun(r, Data, 1)) }",
+		verdict: "refused: SendVoteRequest makes records for a replica that has not been elected",
+	},
+	{
+		name: "a stale vote counts, and is erased from its message", file: "transition.go", at: inLearn,
+		code:    "if EDIT && m.Granted && !m.PreVote && m.Epoch < r.Election.Epoch { if m.Granted = false; r.Role == Candidate { c.Rules.Tally(c, r, m.Src) } }",
+		verdict: "refused: HandleVoteResponse lets a message of another epoch affect a replica that is Candidate",
+	},
+	{
+		name: "a stale announcement packs the log", file: "election.go", at: inAnnouncement,
+		code:    "if l := r.Log; EDIT && m.Epoch < r.Election.Epoch { for k := range 11 { l.Append(Run{Count: 1, Kind: RecordKind(k)}) } }",
+		verdict: "refused: an action panics in the audit",
+	},
+	{
+		name: "a replica remembers that it had two pre-votes", file: "transition.go", at: inUnattached,
+		code:    "if EDIT && r.Role == Prospective && r.Granted.Len() == 2 && e > r.Election.Epoch && r.Election.Epoch > 0 { r.Losses = 1 }",
+		verdict: "refused: what a replica keeps for later epochs depends on pre-votes",
 	},
 
 	// These are harmless.

@@ -83,12 +83,29 @@ func (t *omittedTests) testReplica(r *kraft.Replica, renamings []contract.Perm) 
 			t.audit.isAsymmetric = true
 		}
 	}
-	own := violatedBy(r, new(history))
 	t.withPreVotes(r, func(with *kraft.Replica) {
-		if more := violatedBy(with, new(history)).Without(own); more.Any() {
-			t.refuse(preVotes, "%s depends on pre-votes", kraft.AllProperties[more.Lowest()].Name)
+		if t.model.Outline(with, contract.SightChecked) != t.model.Outline(r, contract.SightChecked) {
+			t.refuse(preVotes, "an invariant reads the pre-votes")
+		}
+		if other, _ := t.Rest(with); other != rest {
+			t.refuse(preVotes, "what a replica keeps for later epochs depends on pre-votes")
 		}
 	})
+}
+
+// testInitial requires that the first round is the only one which the initial state has begun, and that it names only a true leader.
+func (a *audit) testInitial(replicas []kraft.Replica, network []kraft.Msg) {
+	for _, r := range replicas {
+		e := r.Election
+		isLed := slices.ContainsFunc(replicas, func(leader kraft.Replica) bool {
+			return leader.Role == kraft.Leader && leader.ID == e.Leader && leader.Election.Leader == e.Leader && leader.Election.Epoch == 1
+		})
+		hasOwnWriter := true
+		replicaFields.eachRun(&r, func(run *kraft.Run) { hasOwnWriter = hasOwnWriter && run.Origin == e.Leader })
+		if e.Epoch < 0 || e.Epoch > 1 || r.Stored != e || e.Leader != kraft.Nobody && (e.Epoch == 0 || !isLed) || !hasOwnWriter || len(network) > 0 {
+			a.refuse(0, "the initial state is neither before the first election, nor right after it")
+		}
+	}
 }
 
 // withOwnWriter returns a replica whose records of its own epoch have their writer again, as in the search.

@@ -11,13 +11,14 @@ import (
 
 // This file has the rules for the source of the protocol. It may copy epochs and compare them with each other or with 0. It may copy
 // and compare records, but not read or choose their writers. It gets a new epoch or record only from the context that it was
-// given, where the audit sees that. A step then depends only on the order of the epochs, and none hides in a variable of another type.
+// given, where the audit sees that. It runs no function that this test cannot find.
+// A step then depends only on the order of the epochs, and none hides in a variable of another type.
 
 // sealedFields has the fields that only primitives may use, with what another use would do.
 var sealedFields = map[string]string{
 	"Run.Origin": "reads or sets who wrote a record",
 	"Log.runs":   "reads the encoding of a log", "Log.n": "reads the encoding of a log",
-	"Ctx.onMake": "evades the audit", "Ctx.Trial": "depends on earlier steps",
+	"Ctx.Trial":   "depends on earlier steps",
 	"Args.Epochs": "reads a number of epochs",
 }
 
@@ -38,7 +39,7 @@ func (p *program) misuseIn(e ast.Expr, parents []ast.Node) string {
 	if misuse != "" {
 		return misuse
 	}
-	if misuse := p.misuseOfType(e, parent); misuse != "" {
+	if misuse := p.misuseOfType(e, parents); misuse != "" {
 		return misuse
 	}
 	return p.misuseOfEpoch(e, parent)
@@ -46,41 +47,45 @@ func (p *program) misuseIn(e ast.Expr, parents []ast.Node) string {
 
 func (p *program) misuseOfName(name *ast.Ident, parent ast.Node) string {
 	object := p.info.ObjectOf(name)
-	if _, isPackage := object.(*types.PkgName); isPackage || name.Name == "_" {
-		return ""
-	}
-	if _, isDefined := p.info.Defs[name]; isDefined && object == nil {
-		return "" // the variable of a type switch
-	}
 	switch object.(type) {
-	case *types.Builtin, *types.Label:
+	case *types.PkgName, *types.Builtin, *types.Label:
 		return ""
 	}
-	if object == nil || strings.Contains(object.Type().String()+object.Type().Underlying().String(), "invalid type") && !isStruct(pointee(object.Type())) {
-		used, ok := parent.(*ast.SelectorExpr)
-		if !ok || used.Sel != name {
-			return "uses " + name.Name + ", which comes from a package that the search by rounds cannot read"
+	if name.Name == "_" {
+		return ""
+	}
+	if object == nil || anyPart(object.Type(), func(t types.Type) bool { return !has[*types.Struct](t) }, isInvalid) {
+		if used, ok := parent.(*ast.SelectorExpr); ok && used.Sel == name {
+			return "uses " + types.ExprString(used) + ", which the search by rounds cannot read"
 		}
-		return "uses " + types.ExprString(used) + ", which the search by rounds cannot read"
+		return "uses " + name.Name + ", which the search by rounds cannot read"
 	}
 	for sealed, misuse := range sealedFields {
 		if typeName, field, _ := strings.Cut(sealed, "."); field == name.Name && object == p.field(typeName, field) {
 			return misuse
 		}
 	}
-	if p.isGlobal(object) && p.contains(object.Type(), "Epoch") {
-		return "keeps an epoch outside the state"
+	if p.isGlobal(object) && !slices.Contains(tables, name.Name) && (holdsCode(object.Type()) || anyPart(object.Type(), inData, p.isOneOf("Epoch"))) {
+		return "keeps an epoch or a function in a variable of the package"
+	}
+	if f, ok := object.(*types.Func); ok && f.Signature().Recv() != nil {
+		if f != f.Origin() || f.Signature().RecvTypeParams() != nil || types.IsInterface(f.Signature().Recv().Type()) {
+			return "calls a method of a generic type or of an interface"
+		}
 	}
 	for argument := range p.info.Instances[name].TypeArgs.Types() {
-		if p.hasEpoch(argument) {
+		switch {
+		case p.hasEpoch(argument) && object.Pkg() == p.pkg:
 			return "passes an epoch to generic code"
-		}
-		if p.embeds(argument, "Ctx") {
-			return "makes a context of its own"
+		case holdsCode(argument) && !slices.Contains(readers, name.Name), p.embeds(argument, "Ctx"):
+			return "passes a function or a context to generic code"
 		}
 	}
 	return ""
 }
+
+// readers has the generic functions of knownImports that may get a table.
+var readers = []string{"ContainsFunc", "IndexFunc"}
 
 func (p *program) misuseOfField(e *ast.SelectorExpr, parents []ast.Node) string {
 	field, ok := p.info.Uses[e.Sel].(*types.Var)
@@ -90,10 +95,12 @@ func (p *program) misuseOfField(e *ast.SelectorExpr, parents []ast.Node) string 
 	isConstant := field == p.field("Ctx", field.Name()) || field == p.field("Model", field.Name()) || field == p.field("Rules", field.Name())
 	_, hasMethodCall := parents[len(parents)-1].(*ast.SelectorExpr) // which may take the field's address
 	switch {
-	case isConstant && p.contains(field.Type(), "Epoch"):
+	case isConstant && anyPart(field.Type(), inData, p.isOneOf("Epoch")):
 		return "keeps an epoch outside the state"
 	case field == p.field("Run", "Epoch") && (hasMethodCall || isWritten(e, parents)):
 		return "changes the epoch of a record"
+	case holdsCode(field.Type()) && !p.isRulesOrEntry(pointee(p.info.TypeOf(e.X))) && field != p.field("Ctx", "Rules"):
+		return "takes a function from a field that is no rule"
 	case field == p.field("actionInfo", "local"):
 		return "takes another action"
 	}
@@ -109,21 +116,24 @@ func (p *program) misuseInCall(call *ast.CallExpr) string {
 		}
 		return ""
 	}
-	switch builtin := p.builtinOf(call); builtin {
-	case "", "min", "max", "append", "len", "new":
-	case "recover":
-		return "recovers from a panic"
-	default:
-		if slices.ContainsFunc(call.Args, func(arg ast.Expr) bool { return p.hasEpoch(p.info.TypeOf(arg)) }) {
-			return "passes an epoch to " + builtin
+	builtin := p.builtinOf(call)
+	for _, arg := range call.Args {
+		switch t := p.info.TypeOf(arg); {
+		case builtin == "make" && p.is(t, "Epoch"):
+			return "passes an epoch to make"
+		case builtin != "" && builtin != "len" && holdsCode(t):
+			return "passes a function to " + builtin
 		}
+	}
+	if builtin == "recover" {
+		return "recovers from a panic"
 	}
 	return ""
 }
 
 func (p *program) misuseInLiteral(e *ast.CompositeLit) string {
 	t := pointee(p.info.TypeOf(e))
-	if _, isGeneric := types.Unalias(t).(*types.TypeParam); isGeneric {
+	if t == nil || isGeneric(t) {
 		return "makes a value of an unknown type"
 	}
 	if p.embeds(t, "Ctx") {
@@ -131,29 +141,54 @@ func (p *program) misuseInLiteral(e *ast.CompositeLit) string {
 	}
 	for _, element := range e.Elts {
 		keyed, hasKey := element.(*ast.KeyValueExpr)
-		if p.is(t, "Run") && (!hasKey || types.ExprString(keyed.Key) == "Epoch") || p.is(t, "Log") && !hasKey {
+		if !hasKey && p.isOneOf("Args", "Log", "Run")(t) {
+			return "sets fields without naming them"
+		}
+		if p.is(t, "Run") && types.ExprString(keyed.Key) == "Epoch" {
 			return "makes a record without ownRun"
 		}
 	}
 	return ""
 }
 
-// misuseOfType refuses the values through which code could get at a sealed field.
-func (p *program) misuseOfType(e ast.Expr, parent ast.Node) string {
+// misuseOfType refuses the values through which code could get at a sealed field, or run a function that is not tested.
+func (p *program) misuseOfType(e ast.Expr, parents []ast.Node) string {
 	value := p.info.Types[e]
-	if value.Type == nil {
+	t := value.Type
+	if t == nil || value.IsBuiltin() {
 		return ""
 	}
-	if _, isPointedTo := parent.(*ast.StarExpr); p.embeds(value.Type, "Ctx") && !(value.IsType() && isPointedTo) {
+	_, isPointedTo := parents[len(parents)-1].(*ast.StarExpr)
+	switch {
+	case p.embeds(t, "Ctx") && !(value.IsType() && isPointedTo):
 		return "makes a context of its own"
+	case !value.IsValue():
+	case anyPart(t, inValue, isInvalid):
+		return "uses a type that the search by rounds cannot read"
+	case anyPart(t, func(t types.Type) bool { return !has[*types.Pointer](t) || !has[*types.Struct](pointee(t)) }, isInterface):
+		return "uses an interface"
+	case holdsCode(t) && isWritten(e, parents) && !p.mayHoldCode(e, parents):
+		return "replaces a function"
 	}
-	for _, name := range []string{"Args", "Ctx", "Log", "Run", "actionInfo"} {
-		t := pointee(value.Type)
-		if isStruct(t) && !p.is(t, name) && types.IdenticalIgnoreTags(t.Underlying(), p.typeNamed(name).Underlying()) {
+	for _, name := range append([]string{"Args", "Ctx", "Log", "Run"}, tableEntries...) {
+		if t := pointee(t); has[*types.Struct](t) && !p.is(t, name) && types.IdenticalIgnoreTags(t.Underlying(), p.typeNamed(name).Underlying()) {
 			return "imitates the type " + name
 		}
 	}
 	return ""
+}
+
+// mayHoldCode reports whether a write can change no table: it sets a local variable or a rule, or only passes through e.
+func (p *program) mayHoldCode(e ast.Expr, parents []ast.Node) bool {
+	switch parent := parents[len(parents)-1].(type) {
+	case *ast.AssignStmt, *ast.RangeStmt:
+		name, isName := e.(*ast.Ident)
+		rule, isField := e.(*ast.SelectorExpr)
+		return isName && !p.isGlobal(p.info.ObjectOf(name)) || isField && p.info.Uses[rule.Sel] == p.field("Rules", rule.Sel.Name)
+	case *ast.UnaryExpr: // whatever is written through the pointer is tested where that happens
+		return p.isRulesOrEntry(p.info.TypeOf(parent.X))
+	}
+	return true
 }
 
 // misuseOfEpoch returns what is wrong with the use of an expression in its parent, if it is an epoch.
@@ -184,75 +219,22 @@ func (p *program) misuseOfEpoch(e ast.Expr, parent ast.Node) string {
 	return ""
 }
 
-func (p *program) typeNamed(name string) types.Type { return p.pkg.Scope().Lookup(name).Type() }
-
-func (p *program) is(t types.Type, name string) bool {
-	return t != nil && types.Unalias(t) == p.typeNamed(name)
-}
-
-func (p *program) field(typeName, name string) types.Object {
-	field, _, _ := types.LookupFieldOrMethod(p.typeNamed(typeName), false, p.pkg, name)
-	return field
-}
-
-// hasEpoch reports whether a type is Epoch, or holds one other than in a named field.
-func (p *program) hasEpoch(t types.Type) bool {
-	return p.anyPart(t, "Epoch", func(t types.Type) bool { return !isStruct(t) }, map[types.Type]bool{})
-}
-
-// contains reports whether a value of a type can hold or point to one of a named type. A function holds nothing.
-func (p *program) contains(t types.Type, name string) bool {
-	return p.anyPart(t, name, func(t types.Type) bool {
-		_, isFunc := t.Underlying().(*types.Signature)
-		return !isFunc
-	}, map[types.Type]bool{})
-}
-
-// embeds is like contains, but follows no pointer.
-func (p *program) embeds(t types.Type, name string) bool {
-	return p.anyPart(t, name, func(t types.Type) bool {
-		_, isFunc := t.Underlying().(*types.Signature)
-		return !isFunc && pointee(t) == t
-	}, map[types.Type]bool{})
-}
-
-// anyPart reports whether a type or one of its parts is the named one. It looks only into the types that enters accepts.
-func (p *program) anyPart(t types.Type, name string, enters func(types.Type) bool, seen map[types.Type]bool) bool {
-	if t == nil || p.is(t, name) || seen[t] || !enters(t) {
-		return p.is(t, name)
+// isWritten reports whether a variable, or a part of it, is assigned to. Taking its address counts as that.
+func isWritten(e ast.Expr, parents []ast.Node) bool {
+	last := len(parents) - 1
+	switch parent := parents[last].(type) {
+	case *ast.ParenExpr, *ast.SelectorExpr, *ast.StarExpr:
+		return isWritten(parent.(ast.Expr), parents[:last])
+	case *ast.IndexExpr:
+		return parent.X == e && isWritten(parent, parents[:last])
+	case *ast.AssignStmt:
+		return slices.Contains(parent.Lhs, e)
+	case *ast.RangeStmt:
+		return parent.X != e
+	case *ast.UnaryExpr:
+		return parent.Op == token.AND
+	case *ast.IncDecStmt:
+		return true
 	}
-	seen[t] = true
-	var parts []types.Type
-	switch t := t.Underlying().(type) {
-	case *types.Map:
-		parts = append(parts, t.Key(), t.Elem())
-	case interface{ Elem() types.Type }:
-		parts = append(parts, t.Elem())
-	case *types.Signature:
-		parts = append(parts, t.Params(), t.Results())
-	case *types.Tuple:
-		for v := range t.Variables() {
-			parts = append(parts, v.Type())
-		}
-	case *types.Struct:
-		for field := range t.Fields() {
-			parts = append(parts, field.Type())
-		}
-	}
-	return slices.ContainsFunc(parts, func(part types.Type) bool { return p.anyPart(part, name, enters, seen) })
-}
-
-// pointee returns the type that t points to, or t if it is no pointer.
-func pointee(t types.Type) types.Type {
-	if t != nil {
-		if pointer, ok := t.Underlying().(*types.Pointer); ok {
-			return pointer.Elem()
-		}
-	}
-	return t
-}
-
-func isStruct(t types.Type) bool {
-	_, ok := t.Underlying().(*types.Struct)
-	return ok
+	return false
 }

@@ -31,6 +31,8 @@ type model struct {
 	// actor is the replica whose steps are being taken, as it was before them, and received is their message. Both may be nil.
 	actor    *kraft.Replica
 	received *kraft.Msg
+	// own has the copies of both that the System gets, since an action may change its arguments.
+	own call
 }
 
 func newModel(m *kraft.Model, v kraft.Variant) *model {
@@ -53,39 +55,39 @@ func (s *model) Info() *contract.Info { return &s.info }
 
 // Local implements contract.System.
 func (s *model) Local(r *kraft.Replica, _ contract.Budget, out *kraft.Steps) {
-	defer s.actAs(nil, nil)
-	s.actAs(r, nil)
 	for _, b := range s.budgets {
-		s.System.Local(r, b, out)
+		s.actAs(r, nil, func(r *kraft.Replica, _ *kraft.Msg) { s.System.Local(r, b, out) })
 	}
 	s.limit(out)
 }
 
 // Deliver implements contract.System.
 func (s *model) Deliver(r *kraft.Replica, m *kraft.Msg, out *kraft.Steps) {
-	defer s.actAs(nil, nil)
-	s.actAs(r, m)
-	s.System.Deliver(r, m, out)
+	s.actAs(r, m, func(r *kraft.Replica, m *kraft.Msg) { s.System.Deliver(r, m, out) })
 	s.limit(out)
 }
 
 // Ignores is kraft.System.Ignores.
-func (s *model) Ignores(r *kraft.Replica, response *kraft.Msg) bool {
-	defer s.actAs(nil, nil)
-	s.actAs(r, response)
-	return s.System.Ignores(r, response)
+func (s *model) Ignores(r *kraft.Replica, response *kraft.Msg) (ignores bool) {
+	s.actAs(r, response, func(r *kraft.Replica, m *kraft.Msg) { ignores = s.System.Ignores(r, m) })
+	return ignores
 }
 
 // left returns r as kraft.System.LeaveEpoch leaves it.
 func (s *model) left(r *kraft.Replica) kraft.Replica {
-	defer s.actAs(nil, nil)
-	s.actAs(r, nil)
-	next := *r
-	s.LeaveEpoch(&next)
-	return next
+	s.actAs(r, nil, func(r *kraft.Replica, _ *kraft.Msg) { s.LeaveEpoch(r) })
+	return s.own.r
 }
 
-func (s *model) actAs(r *kraft.Replica, m *kraft.Msg) { s.actor, s.received = r, m }
+// actAs runs code of the specification on copies of r and m.
+func (s *model) actAs(r *kraft.Replica, m *kraft.Msg, run func(*kraft.Replica, *kraft.Msg)) {
+	s.actor, s.received, s.own.r = r, m, *r
+	if m != nil {
+		s.own.m = *m
+	}
+	run(&s.own.r, &s.own.m)
+	s.actor, s.received = nil, nil
+}
 
 // limit removes the steps that exceed a bound.
 func (s *model) limit(out *kraft.Steps) {
@@ -93,7 +95,7 @@ func (s *model) limit(out *kraft.Steps) {
 		switch {
 		case step.Next.Log.End() > kraft.Offset(s.Model().LongestLog):
 			out.Stopped(s.logBound)
-		case len(step.Next.Snapshots.All()) > maxSnapshots:
+		case s.Model().Snapshots > 0 && len(step.Next.Snapshots.All()) > maxSnapshots:
 			out.Stopped(s.snapshotsBound)
 		default:
 			return true

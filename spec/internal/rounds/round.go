@@ -2,6 +2,7 @@ package rounds
 
 import (
 	"math"
+	"slices"
 
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/spec/kraft"
@@ -37,7 +38,8 @@ func (s *round) Info() *contract.Info { return s.given.Info() }
 
 // Init implements contract.System. A formed quorum begins within its epoch, and any other with rests.
 func (s *round) Init(yield func([]kraft.Replica, []kraft.Msg, history)) {
-	s.model.Init(func(replicas []kraft.Replica, _ []kraft.Msg, g kraft.Ghost) {
+	s.model.Init(func(replicas []kraft.Replica, network []kraft.Msg, g kraft.Ghost) {
+		s.audit.testInitial(replicas, network)
 		firstIsNow := moving(1, now)
 		for i := range replicas {
 			if r := replicaFields.renumber(&replicas[i], firstIsNow); r.Election.Epoch == 0 {
@@ -149,10 +151,21 @@ func (s *round) Claims() (unchecked, goals contract.PropSet) {
 
 // Untested implements contract.Round.
 func (s *round) Untested() string {
-	if s.variant.Mutation == nil {
-		return ""
+	for i := range kraft.NeedRealOrder.All() {
+		if name := kraft.AllProperties[i].Name; slices.Contains(sorted, name) {
+			return "a part of " + name + " lacks the option sorted, and the method rests on that guarantee"
+		}
 	}
-	return "no violation was found, but the source of a mutation is not tested, so its rules may depend on the values of epochs"
+	if s.variant.Mutation != nil || s.variant.Kafka != nil {
+		return "no violation was found, but the source of changed rules is not tested, so they may depend on the values of epochs"
+	}
+	return ""
+}
+
+// sorted has the guarantees that relate replicas, and which a pass claims.
+var sorted = []string{
+	"ElectionSafety", "LogMatching", "UniqueEpochOffset", "LeaderCompleteness", "CommittedStable", "StateMachineSafety",
+	"HighWatermarkExposed", "SnapshotCommitted", "OneChange", "QuorumOverlap",
 }
 
 // Audit implements contract.Round.

@@ -3,12 +3,14 @@ package rounds
 import (
 	"context"
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/checker"
+	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/spec/kraft/models"
@@ -162,7 +164,7 @@ func TestUnsafeRules(t *testing.T) {
 
 func TestMutationIsNoPass(t *testing.T) {
 	inEpochFive := alsoGrants(func(_ *kraft.Replica, m *kraft.Msg) bool { return m.Epoch == 5 && m.Offset == 0 })
-	assert.Contains(t, search(t, short(t, nil), inEpochFive).Refusal(), "the source of a mutation is not tested")
+	assert.Contains(t, search(t, short(t, nil), inEpochFive).Refusal(), "the source of changed rules is not tested")
 }
 
 func TestOnePropertyRestsOnAll(t *testing.T) {
@@ -206,4 +208,30 @@ func TestOrdersAreAllMerges(t *testing.T) {
 		assert.Equal(t, upTo(kraft.Epoch(count(o.replica|o.message))), o.replica|o.message, "it has no gap")
 	})
 	assert.Len(t, seen, 63, "the third central Delannoy number")
+}
+
+func TestInitialStateHasAtMostOneRound(t *testing.T) {
+	follower := kraft.Replica{ID: kraft.ReplicaA, Role: kraft.Follower}
+	for _, e := range []kraft.Election{{Epoch: 2}, {Epoch: 1, Leader: kraft.ReplicaB}} {
+		follower.Election, follower.Stored = e, e
+		a := newRound(short(t, nil), kraft.Variant{}, form{}).audit
+		a.testInitial([]kraft.Replica{follower}, nil)
+		assert.Contains(t, a.failure, "the initial state is neither", e)
+	}
+}
+
+func TestPassNeedsEverySortedGuarantee(t *testing.T) {
+	defer func(set contract.PropSet) { kraft.NeedRealOrder = set }(kraft.NeedRealOrder)
+	kraft.NeedRealOrder.First |= kraft.LeaderCompleteness
+	assert.Contains(t, search(t, short(t, nil), kraft.Variant{}).Refusal(), "a part of LeaderCompleteness lacks the option sorted")
+	for _, name := range sorted {
+		assert.True(t, slices.ContainsFunc(kraft.AllProperties, func(p contract.Property) bool { return p.Name == name }), name)
+	}
+}
+
+func TestReplacedRuleIsRefused(t *testing.T) {
+	s := newRound(short(t, nil), kraft.Variant{}, form{})
+	s.model.Ctx.Rules.MayAbandon = func(*kraft.Replica) bool { return false }
+	s.audit.testRules()
+	assert.Equal(t, "the rule MayAbandon is replaced outside CleanRules", s.audit.failure)
 }

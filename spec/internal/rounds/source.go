@@ -1,12 +1,17 @@
 package rounds
 
 import (
+	"bytes"
 	"fmt"
 	"go/ast"
+	"go/build"
 	"go/parser"
 	"go/token"
 	"go/types"
+	"io"
 	"io/fs"
+	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -20,7 +25,7 @@ import (
 // roots has the functions that a search calls, and those that give it rules.
 var roots = []string{
 	"System.Local", "System.Deliver", "System.Network", "System.Route", "System.Observe", "System.ObserveMore", "System.Outline",
-	"ViolatedBy", "ViolatedByPair", "Concerns", "contextOf", "CleanRules", "Differences.Apply", "Switches",
+	"ViolatedBy", "ViolatedByPair", "Concerns", "contextOf", "CleanRules",
 }
 
 var ownMisuse = sync.OnceValue(func() string { return firstMisuse(kraft.Source) })
@@ -37,12 +42,14 @@ func firstMisuse(files fs.FS) string {
 		}
 		p.reach(name, use{isTrusted: true})
 	}
-	p.reach("init", use{})
+	for _, name := range p.tableUsers {
+		if !p.isTrusted(name) {
+			p.reach(name, use{})
+		}
+	}
 	for i := 0; i < len(p.reached); i++ { // the list grows
-		for _, declaration := range p.declarations[p.reached[i].name] {
-			if misuse := p.test(p.reached[i], declaration); misuse != "" {
-				return misuse
-			}
+		if misuse := p.test(p.reached[i]); misuse != "" {
+			return misuse
 		}
 	}
 	return p.changeOfTrusted()
@@ -55,10 +62,12 @@ type program struct {
 	pkg       *types.Package
 	info      types.Info
 	// declarations has the functions and variables, by "name" or "Type.name".
-	declarations map[string][]ast.Node
-	// writers has, for a variable of the package, the declarations that assign to it or take its address.
-	writers map[string][]string
-	reached []use
+	declarations map[string]ast.Node
+	// tableUsers lists the declarations that can get at the functions in a table. They are tested, since they could replace one.
+	tableUsers []string
+	// leadingToTables caches leadsToTable.
+	leadingToTables map[types.Type]bool
+	reached         []use
 	// errors has what could not be typed. The compiler has accepted the files, so each is due to a gap in knownImports.
 	errors []types.Error
 }
@@ -71,7 +80,8 @@ type use struct {
 
 func readProgram(files fs.FS) (*program, error) {
 	p := &program{
-		positions: token.NewFileSet(), texts: map[*token.File][]byte{}, declarations: map[string][]ast.Node{}, writers: map[string][]string{},
+		positions: token.NewFileSet(), texts: map[*token.File][]byte{}, declarations: map[string]ast.Node{},
+		leadingToTables: map[types.Type]bool{},
 	}
 	names, err := fs.Glob(files, "*.go")
 	if err != nil {
@@ -83,7 +93,10 @@ func readProgram(files fs.FS) (*program, error) {
 		if err != nil {
 			return nil, err
 		}
-		file, err := parser.ParseFile(p.positions, "spec/kraft/"+name, text, parser.SkipObjectResolution)
+		if !isAlwaysCompiled(name, text) {
+			return nil, fmt.Errorf("spec/kraft/%s is not plain Go for every system", name)
+		}
+		file, err := parser.ParseFile(p.positions, "spec/kraft/"+name, text, parser.SkipObjectResolution|parser.ParseComments)
 		if err != nil {
 			return nil, err
 		}
@@ -101,16 +114,28 @@ func readProgram(files fs.FS) (*program, error) {
 	return p, nil
 }
 
+var notPlain = regexp.MustCompile(`//go:(build|linkname)|// *\+build|[\x60"](C|unsafe)[\x60"]\s*[;)\n]`)
+
+// isAlwaysCompiled reports whether the compiler reads a file on every system, and as this test does.
+func isAlwaysCompiled(name string, text []byte) bool {
+	nowhere := build.Context{OpenFile: func(string) (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(text)), nil }}
+	matches, err := nowhere.MatchFile(".", name)
+	return err == nil && matches && !notPlain.Match(text)
+}
+
 func (p *program) addDeclarations(file *ast.File) {
 	add := func(name *ast.Ident, n ast.Node) {
 		key := keyOf(p.info.Defs[name])
-		p.declarations[key] = append(p.declarations[key], n)
-		ast.PreorderStack(n, nil, func(n ast.Node, parents []ast.Node) bool {
-			if name, ok := n.(*ast.Ident); ok && p.isGlobal(p.info.Uses[name]) && isWritten(name, parents) {
-				p.writers[name.Name] = append(p.writers[name.Name], key)
+		if name.Name == "_" || key == "init" { // these names may repeat
+			key = fmt.Sprint(path.Base(p.positions.Position(name.Pos()).Filename), " ", len(p.declarations), ".", key)
+		}
+		p.declarations[key] = n
+		for part := range ast.Preorder(n) {
+			if name, ok := part.(*ast.Ident); ok && p.info.ObjectOf(name) != nil && p.leadsToTable(p.info.ObjectOf(name).Type()) {
+				p.tableUsers = append(p.tableUsers, key)
+				break
 			}
-			return true
-		})
+		}
 	}
 	for _, declaration := range file.Decls {
 		switch d := declaration.(type) {
@@ -143,47 +168,27 @@ func (p *program) isGlobal(object types.Object) bool {
 	return isVariable && object.Parent() == p.pkg.Scope()
 }
 
-// isWritten reports whether a variable, or a part of it, is assigned to. Taking its address counts as that.
-func isWritten(e ast.Expr, parents []ast.Node) bool {
-	last := len(parents) - 1
-	switch parent := parents[last].(type) {
-	case *ast.ParenExpr, *ast.SelectorExpr, *ast.StarExpr:
-		return isWritten(parent.(ast.Expr), parents[:last])
-	case *ast.IndexExpr:
-		return parent.X == e && isWritten(parent, parents[:last])
-	case *ast.AssignStmt:
-		return slices.Contains(parent.Lhs, e)
-	case *ast.RangeStmt:
-		return parent.X != e
-	case *ast.UnaryExpr:
-		return parent.Op == token.AND
-	case *ast.IncDecStmt:
-		return true
-	}
-	return false
-}
-
 // reach notes that a declaration refers to another.
 func (p *program) reach(name string, from use) {
-	callers, isUnused := unused[name]
-	if p.declarations[name] == nil || isUnused && slices.Contains(callers, from.name) {
+	if caller := unused[name]; p.declarations[name] == nil || caller != "" && caller == from.name && (from.isTrusted || slices.Contains(tables, caller)) {
 		return
 	}
 	u := use{name, slices.Contains(primitives, name) || from.isTrusted && p.isTrusted(name)}
 	if !slices.Contains(p.reached, u) {
 		p.reached = append(p.reached, u)
-		for _, writer := range p.writers[name] {
-			p.reach(writer, use{isTrusted: true})
-		}
 	}
 }
 
 // test returns the first misuse in a declaration, and reaches what it refers to. It skips the arguments of panic, which ends a search.
-func (p *program) test(u use, declaration ast.Node) (misuse string) {
+func (p *program) test(u use) (misuse string) {
+	declaration := p.declarations[u.name]
 	refuse := func(pos token.Pos, failed string) {
 		if at := p.positions.Position(pos); misuse == "" && failed != "" && !u.isTrusted {
 			misuse = fmt.Sprintf("%s (%s:%d) %s", u.name[strings.LastIndex(u.name, ".")+1:], at.Filename, at.Line, failed)
 		}
+	}
+	if f, ok := declaration.(*ast.FuncDecl); ok && f.Body == nil {
+		refuse(f.Pos(), "has no body")
 	}
 	var skipped []ast.Node
 	ast.PreorderStack(declaration, nil, func(n ast.Node, parents []ast.Node) bool {
@@ -212,11 +217,7 @@ func (p *program) reachFrom(u use, n ast.Node) {
 	}
 	switch object := p.info.Uses[name].(type) {
 	case *types.Func:
-		if receiver := object.Signature().Recv(); receiver != nil && types.IsInterface(receiver.Type()) {
-			for _, typeName := range p.pkg.Scope().Names() {
-				p.reach(typeName+"."+object.Name(), u)
-			}
-		} else if object.Pkg() == p.pkg {
+		if object.Pkg() == p.pkg {
 			p.reach(keyOf(object), u)
 		}
 	case *types.Var:

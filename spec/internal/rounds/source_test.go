@@ -47,8 +47,21 @@ func TestTrustedCodeIsPinned(t *testing.T) {
 	} {
 		assert.Contains(t, firstMisuse(edited(t, old, changed)), "set trustedDigest", changed)
 	}
+	part := withCondition(t, "return true", "//spec:part LogMatching: sorted\nfunc alike(a, b *Replica) bool { return a.Role == b.Role }")
+	assert.Contains(t, firstMisuse(part), "set trustedDigest")
 	assert.Empty(t, firstMisuse(edited(t, "is a log: the LeaderChange record", "is another legend")))
 	assert.Empty(t, firstMisuse(edited(t, "// Try runs one action", "// Try takes one action")))
+}
+
+func TestOnlyPlainFilesAreRead(t *testing.T) {
+	for name, text := range map[string]string{
+		"kip_windows.go": "package kraft", "_kip.go": "package kraft",
+		"kip.go": "//go:build !linux\n\npackage kraft", "kip2.go": "package kraft\nimport \"unsafe\"\n",
+	} {
+		files := edited(t, "package kraft", "package kraft")
+		files[name] = &fstest.MapFile{Data: []byte(text)}
+		assert.Contains(t, firstMisuse(files), name+" is not plain Go")
+	}
 }
 
 func TestMisusesOfEpochs(t *testing.T) {
@@ -56,7 +69,7 @@ func TestMisusesOfEpochs(t *testing.T) {
 	for _, c := range []struct{ condition, declarations, misuse string }{
 		{"return r.Election.Epoch == 7", "", "uses the epoch 7"},
 		{"return r.Election.Epoch == seven", "const seven = 7", "uses the epoch 7"},
-		{"return r.Election.Epoch == seven", "var seven Epoch = 7", "keeps an epoch outside the state"},
+		{"return r.Election.Epoch == seven", "var seven Epoch = 7", "keeps an epoch or a function"},
 		{"return r.Election == Election{Epoch: 7}", "", "uses the epoch 7"},
 		{"switch r.Stored.Epoch { case 7: return true }; return false", "", "uses the epoch 7"},
 		{"return r.Election.Epoch-r.Log.LastEpoch() > r.Log.LastEpoch()", "", "computes with an epoch"},
@@ -69,43 +82,55 @@ func TestMisusesOfEpochs(t *testing.T) {
 		{"return *(*int32)(&r.Election.Epoch) == 7", "", "converts between an epoch and another type"},
 		{"return isSeven(r.Election.Epoch)", "func isSeven[T ~int32](x T) bool { return x == 7 }", "passes an epoch to generic code"},
 		{"return len(make([]int, r.Election.Epoch)) == 7", "", "passes an epoch to make"},
-		{"return slices.Max([]Epoch{r.Election.Epoch}) == 7", "", "(passes an epoch to generic code|uses another package)"},
+		{"return slices.Max([]Epoch{r.Election.Epoch}) == 7", "", "uses the epoch 7"},
 		{"return slices.Clone(r.Log.Runs())[0].Epoch == 7", "", "uses the epoch 7"},
 		{"return fmt.Sprint(r.Election) == `{7}`", "", "uses fmt.Sprint, which"},
-		{"var j judge = r; return j.late()", "type judge interface{ late() bool }\nfunc (r *Replica) late() bool { return r.Stored.Epoch > 7 }", "uses the epoch 7"},
+		{"var j judge = r; return j.late()", "type judge interface{ late() bool }\nfunc (r *Replica) late() bool { return r.Stored.Epoch > 7 }", "uses an interface"},
 		{"return r.Log.LastRun().Origin == r.ID", "", "reads or sets who wrote a record"},
 		{"return r.Election.Epoch == contract.MaxProcesses-2", "", "uses the epoch 5"},
 		{"return r.Election.Epoch == math.MaxInt8", "", "uses math.MaxInt8, which"},
 		{"return r.Election.Epoch == last", "const last = math.MaxInt8", "uses last, which"},
 		{"for e := range epochs(r) { return e == 7 }; return false", "func epochs(*Replica) iter.Seq[Epoch] { return nil }", "uses "},
 		{"var e Epoch; for e = range 7 {}; return e == r.Election.Epoch", "", "computes with an epoch"},
-		{"return late(r)", "var late func(*Replica) bool\nfunc set() { late = func(r *Replica) bool { return r.Stored.Epoch > 7 } }", "uses the epoch 7"},
+		{"return late(r)", "var late func(*Replica) bool\nfunc set() { late = func(r *Replica) bool { return r.Stored.Epoch > 7 } }", "keeps an epoch or a function"},
 		{"defer func() { recover() }(); panic(fmt.Sprint(r.Election))", "", "recovers from a panic"},
 		{"return mustPack(0, Args{Accepted: r.Election.Epoch}) == 7", "", anywhere},
 		{"return c.SkipEpochs(new(*r), Args{}, nil)", "", anywhere},
 		{"return c.Take(ActionSkipEpochs, new(*r), nil, Args{}, nil)", "", anywhere},
-		{"return new(Ctx).nextEpoch(r) == r.Stored.Epoch", "", "makes a context of its own"},
+		{"return new(Ctx).nextEpoch(r) == r.Stored.Epoch", "", "passes a function to new"},
 		{"own := *c; return own.nextEpoch(r) == r.Stored.Epoch", "", "makes a context of its own"},
 		{"return []*Ctx{{}}[0].nextEpoch(r) == r.Stored.Epoch", "", "makes a context of its own"},
-		{"return fresh(c).nextEpoch(r) == r.Stored.Epoch", "func fresh[T any](*T) *T { return new(T) }", "makes a context of its own"},
-		{"c.onMake = nil; return true", "", "evades the audit"},
+		{"return fresh(c).nextEpoch(r) == r.Stored.Epoch", "func fresh[T any](*T) *T { return new(T) }", "passes a function or a context to generic code"},
+		{"c.onMake = nil; return true", "", "takes a function from a field"},
 		{"run := r.Log.At(0); return run.sameRecords(Run{Origin: r.ID})", "", "reads or sets who wrote a record"},
 		{"run := r.Log.At(0); return run == Run{Count: 1, Epoch: run.Epoch}", "", "makes a record without ownRun"},
 		{"run := c.ownRun(r, Data, 1); run.Epoch = r.Log.LastEpoch(); return run == r.Log.At(0)", "", "changes the epoch of a record"},
 		{"return like(r.Log.At(0)).Count > 0", "type like Run", "imitates the type Run"},
 		{"return r.Log.runs[0].Count > 7", "", "reads the encoding of a log"},
+		{"return boxed{r.Election.Epoch}.isSeven()", "type boxed = box[Epoch]\ntype box[T ~int32] struct{ e T }\nfunc (b box[T]) isSeven() bool { return b.e == 7 }", "calls a method of a generic type"},
+		{"return outer{{{r.Election.Epoch}}} == outer{{{7}}}", "type outer [1]inner\ntype inner [1]iter.Box[Epoch]", "(uses|makes) a"},
+		{"return Args{0, 0, 0, 0, false, 0, 0, false, 0, false, 0, 0, 0, 0, r.Election.Epoch, false, 0, 0, false, 0} == Args{}", "", "sets fields without naming them"},
+		{"a := Args{Count: 7}; return ActionResign.withCurrentArgs(&a) == 0", "", anywhere},
+		{"return true", "var _ = func() bool { offers[0].params = untested; return true }()\nfunc untested(*Model, *Replica, func(Args)) {}", "replaces a function"},
+		{"return true", "func table() []offer { return offers[:] }\nfunc init() { fmt.Println(table()) }", "uses fmt.Println"},
+		{"return asks(r)", "func asks[T interface{ late() bool }](x T) bool { return x.late() }\nfunc (r *Replica) late() bool { return r.Stored.Epoch > 7 }", "calls a method of"},
+		{"return opaque(r)", "func opaque(*Replica) bool", "has no body"},
 
 		{"return max(r.Election.Epoch, r.Log.LastEpoch()) >= r.Stored.Epoch && r.Stored.Epoch != 0", "", ""},
+		{"return slices.Max([]Epoch{r.Election.Epoch, r.Log.LastEpoch()}) == r.Stored.Epoch", "", ""},
 		{"return true", "func unused(r *Replica) string { return fmt.Sprint(r.Election.Epoch + 7) }", ""},
 	} {
-		misuse := firstMisuse(withCondition(t, c.condition, c.declarations))
-		switch c.misuse {
-		case "":
-			assert.Empty(t, misuse, c.condition)
-		case anywhere:
-			assert.Regexp(t, `^\w+ \(spec/kraft/\w+.go:\d+\) `, misuse, c.condition)
-		default:
-			assert.Regexp(t, `^\w+ \(spec/kraft/kip.go:\d+\) `+c.misuse, misuse, c.condition)
-		}
+		t.Run(c.condition, func(t *testing.T) {
+			t.Parallel()
+			misuse := firstMisuse(withCondition(t, c.condition, c.declarations))
+			switch c.misuse {
+			case "":
+				assert.Empty(t, misuse, c.condition)
+			case anywhere:
+				assert.Regexp(t, `^\w+ \(spec/kraft/\w+.go:\d+\) `, misuse, c.condition)
+			default:
+				assert.Regexp(t, `^\w+ \(spec/kraft/kip.go:\d+\) `+c.misuse, misuse, c.condition)
+			}
+		})
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"go/types"
 	"maps"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -21,11 +22,13 @@ import (
 // and delivers, the history, the guarantees, and a few primitives. The protocol's actions and rules are not among it.
 
 // trustedDigest identifies that code, apart from its comments and texts. After a change, read the argument again, and then update this.
-const trustedDigest = "8ed21fbc8bba5fe2"
+const trustedDigest = "a12ba22320a9afcf"
 
 var (
 	// All of these files is trusted, and so are the methods of these types. Actions cannot call such code without its being tested.
-	trustedFiles = []string{"invariants.go", "model_rounds.go", "model_system.go", "prop_history.go"}
+	trustedFiles = []string{
+		"invariants.go", "model_rounds.go", "model_script.go", "model_symmetry.go", "model_system.go", "prop_check.go", "prop_history.go",
+	}
 	trustedTypes = []string{"Ghost", "System"}
 
 	// primitives break a rule, but show no caller the value of an epoch or the writer of a record. The audit watches the first two.
@@ -34,42 +37,54 @@ var (
 		"CommonPrefix", "Log.Append", "Log.Runs", "Log.arrayRuns", "Log.pack", "Log.set", "Log.unpack",
 	}
 
-	// unused has the functions whose results no step of a round depends on, with the only declarations that may refer to them.
-	unused = map[string][]string{
-		// Model.Check refuses the constants that offer these.
-		"Ctx.SkipEpochs": {"ActionTable"}, "skips": {"offers"}, "Ctx.RestoreOldDisk": {"ActionTable"},
-		"Model.MayStand": {"System.beyond"},
-		// These name a step, translate a recorded one, and copy the variable that a variant names.
-		"mustPack": {"System.Try"}, "Args.setCount": {"ActionID.withCurrentArgs"}, "restoreField": {"System.Take"},
+	// unused has the functions that cannot make a step of a round depend on an epoch, each with the only declaration that may refer to it.
+	unused = map[string]string{
+		// Model.Check refuses the constants that offer these, and the audit their steps.
+		"Ctx.SkipEpochs": "ActionTable", "skips": "offers", "Ctx.RestoreOldDisk": "ActionTable", "Model.MayStand": "System.beyond",
+		// These name a step, translate a recorded one, copy the variable that a variant names, and return a constant.
+		"mustPack": "System.Try", "Args.setCount": "ActionID.withCurrentArgs", "restoreField": "System.Take", "Model.HasKIP": "System.drafts",
 	}
+	// dispatchers choose the action that a step runs.
+	dispatchers = []string{"Ctx.Take", "ActionID.current", "ActionID.withCurrentArgs"}
+
+	// tables has the only variables of the package that hold functions which a search calls, and tableEntries the types of their entries.
+	tables, tableEntries = []string{"ActionTable", "offers"}, []string{"actionInfo", "offer"}
 )
 
-// isTrusted reports whether the digest covers a declaration.
+// isTrusted reports whether the digest covers a declaration. It also covers each formula whose author promises what it needs or reads.
 func (p *program) isTrusted(name string) bool {
 	receiver, _, isMethod := strings.Cut(name, ".")
-	file := path.Base(p.positions.Position(p.declarations[name][0].Pos()).Filename)
+	file := path.Base(p.positions.Position(p.declarations[name].Pos()).Filename)
 	return slices.Contains(trustedFiles, file) || isMethod && slices.Contains(trustedTypes, receiver) ||
-		slices.Contains(primitives, name) || unused[name] != nil || name == "Ctx.Take"
+		slices.Contains(primitives, name) || unused[name] != "" || slices.Contains(dispatchers, name) || hasPromise(p.declarations[name])
+}
+
+var promise = regexp.MustCompile(`^//spec:(always|invariant|part)\b.*:.*\b(sorted|leaders)\b`)
+
+func hasPromise(declaration ast.Node) bool {
+	f, ok := declaration.(*ast.FuncDecl)
+	return ok && f.Doc != nil && slices.ContainsFunc(f.Doc.List, func(line *ast.Comment) bool {
+		return promise.MatchString(line.Text)
+	})
 }
 
 // changeOfTrusted says what to do if the trusted code has changed, and is "" otherwise.
 func (p *program) changeOfTrusted() string {
 	sum := sha256.New()
 	for _, name := range slices.Sorted(maps.Keys(p.declarations)) {
-		if name == "_" || !p.isTrusted(name) {
+		if !p.isTrusted(name) {
 			continue
 		}
-		for _, n := range p.declarations[name] {
-			file := p.positions.File(n.Pos())
-			text := p.texts[file][file.Offset(n.Pos()):file.Offset(n.End())]
-			var s scanner.Scanner
-			s.Init(token.NewFileSet().AddFile("", -1, len(text)), text, nil, 0)
-			for _, kind, literal := s.Scan(); kind != token.EOF; _, kind, literal = s.Scan() {
-				if kind == token.STRING {
-					literal = ""
-				}
-				fmt.Fprintln(sum, kind, literal)
+		n := p.declarations[name]
+		file := p.positions.File(n.Pos())
+		text := p.texts[file][file.Offset(n.Pos()):file.Offset(n.End())]
+		var s scanner.Scanner
+		s.Init(token.NewFileSet().AddFile("", -1, len(text)), text, nil, 0)
+		for _, kind, literal := s.Scan(); kind != token.EOF; _, kind, literal = s.Scan() {
+			if kind == token.STRING {
+				literal = ""
 			}
+			fmt.Fprintln(sum, kind, literal)
 		}
 	}
 	if digest := fmt.Sprintf("%.8x", sum.Sum(nil)); digest != trustedDigest {
@@ -79,13 +94,15 @@ func (p *program) changeOfTrusted() string {
 	return ""
 }
 
+const ordered = "~int | ~int32 | ~int64 | ~uint8"
+
 // declared has the declarations of other packages, by import path.
 type declared map[string]string
 
 // knownImports has all of them that tested code may use. None can turn a value into a number or a text. They are written out,
 // because an installed program has no source of other packages. Their bodies are not read.
 var knownImports = declared{
-	"cmp":       "func Or[T comparable](...T) T {}",
+	"cmp":       "func Or[T comparable](...T) T {}; func Compare[T " + ordered + "](a, b T) int {}",
 	"math/bits": `func OnesCount8(uint8) int {}; func TrailingZeros8(uint8) int {}; func Len8(uint8) int {}`,
 	"sort":      "func Search(int, func(int) bool) int {}",
 	"slices": `
@@ -97,10 +114,11 @@ var knownImports = declared{
 		func Equal[S ~[]E, E comparable](S, S) bool {}
 		func Index[S ~[]E, E comparable](S, E) int {}
 		func IndexFunc[S ~[]E, E any](S, func(E) bool) int {}
-		func Max[S ~[]E, E ~int | ~int64 | ~uint8](S) E {}
-		func Min[S ~[]E, E ~int | ~int64 | ~uint8](S) E {}
+		func Insert[S ~[]E, E any](S, int, ...E) S {}
+		func Max[S ~[]E, E ` + ordered + `](S) E {}
+		func Min[S ~[]E, E ` + ordered + `](S) E {}
 		func Reverse[S ~[]E, E any](S) {}
-		func Sort[S ~[]E, E ~int | ~int64 | ~uint8](S) {}
+		func Sort[S ~[]E, E ` + ordered + `](S) {}
 		func SortFunc[S ~[]E, E any](S, func(E, E) int) {}`,
 	"github.com/quorate/quorate/checker/contract": fmt.Sprintf(`
 		const MaxProcesses, MaxBudgets = %d, %d
