@@ -94,6 +94,20 @@ func TestConnectionSlotsForVoters(t *testing.T) {
 	require.Eventually(t, func() bool { return n.Network().VoterConnections == 1 }, time.Minute, time.Millisecond)
 }
 
+// A voter whose idle connections were lost replaces them, and that is no refusal.
+func TestIdleConnectionsOfAVoterAreReplaced(t *testing.T) {
+	n, _ := follower(t, 100)
+	var connections []*testClient
+	for range 1 + server.PerVoter {
+		require.Eventually(t, func() bool { return n.Network().Requests == 0 }, time.Minute, time.Millisecond)
+		a := dialTestClient(t, n)
+		ask[*kmsg.FetchResponse](a, fetchRequest(5))
+		connections = append(connections, a)
+	}
+	ended(t, connections[0].conn)
+	require.Zero(t, n.Network().Refused[RefusedConnection])
+}
+
 // The server closes a connection that idles in a trial slot, never finishes its request, or does not read its
 // response.
 func TestTimeLimits(t *testing.T) {

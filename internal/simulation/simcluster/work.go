@@ -70,8 +70,7 @@ func (c *Cluster) needlessWork(n *Node, before simhost.Work, began time.Duration
 			return fmt.Errorf("node %d makes %d %s in %v, and needs at most %d", n.ID, w.has, w.what, restPeriod, w.most)
 		}
 	}
-	// Where idle connections end silently, a follower collects those of its leader, and warns whenever it closes the oldest.
-	if text := c.warningsSince(n.Process, began); text != "" && c.Network.IdleLimit == 0 {
+	if text := c.warningsSince(n.Process, began); text != "" {
 		return fmt.Errorf("node %d warns: %.600s", n.ID, text)
 	}
 	return nil

@@ -130,6 +130,23 @@ func (c *Conn) evict(other *Conn) {
 	}
 }
 
+// evictOldest is evict for a voter's oldest connection. Closing an idle one is no refusal: the voter has usually given it up,
+// since a load balancer had dropped it without telling this end.
+func (c *Conn) evictOldest(other *Conn) {
+	if other != nil && other.isIdle() {
+		other.close()
+		return
+	}
+	c.evict(other)
+}
+
+// isIdle reports whether all requests have been answered.
+func (c *Conn) isIdle() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.open == 0
+}
+
 // evictFresh is evict for a connection that has not sent a valid request.
 func (c *Conn) evictFresh(other *Conn) {
 	if other != nil {
@@ -316,7 +333,7 @@ func (c *Conn) read() (known bool) {
 		}
 		if !c.proven {
 			c.proven = true
-			c.evict(c.s.limiter.proven(c, req.Message.From.ID))
+			c.evictOldest(c.s.limiter.proven(c, req.Message.From.ID))
 			if connected := c.s.cfg.Connected; connected != nil {
 				connected(req.Message.From.ID, c.raw.RemoteAddr())
 			}
