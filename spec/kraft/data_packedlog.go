@@ -14,17 +14,21 @@ import (
 // maxPackedRuns is the maximum number of runs in a model's log. Exceeding it is a model error.
 const maxPackedRuns = 2 * maxRuns
 
+// maxPackedEpoch is far above the epochs of a bounded model, and below the one that the search by rounds gives each round.
+const maxPackedEpoch = 4 * MaxStarts
+
 // pack stores more than maxRuns runs in the array.
 func (l *Log) pack(runs []Run) {
 	if len(runs) > maxPackedRuns {
 		panic(modelError("the log has more than %d runs of records", maxPackedRuns))
 	}
 	for _, r := range runs {
-		if r.Count > math.MaxUint8 || r.Epoch > math.MaxUint8 {
-			panic(modelError("the log has more than %d runs of records, and a count or an epoch above 255", maxRuns))
+		// The search by rounds has only such records. A packed count would show its actions an epoch or a writer.
+		if r.Origin == Nobody || r.Epoch > maxPackedEpoch {
+			panic(modelError("the log has more than %d runs of records, and one without a writer or with an epoch above %d", maxRuns, maxPackedEpoch))
 		}
-		if r.Origin == Nobody { // as in the tests of the search by rounds, where no count may show an epoch
-			panic(modelError("the log has more than %d runs of records, and one without a writer", maxRuns))
+		if r.Count > math.MaxUint8 {
+			panic(modelError("the log has more than %d runs of records, and a count above 255", maxRuns))
 		}
 	}
 	l.n = uint32(len(runs))

@@ -2,6 +2,7 @@ package kraft
 
 import (
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -21,7 +22,7 @@ func TestPackedLog(t *testing.T) {
 			large.TruncateTo(Offset(to))
 		}
 		run := Run{
-			Count: 1 + rnd.Int64N(3), Epoch: Epoch(rnd.IntN(256)), Origin: ID(rnd.IntN(4)), Voters: Set(rnd.IntN(8)),
+			Count: 1 + rnd.Int64N(3), Epoch: Epoch(rnd.IntN(maxPackedEpoch + 1)), Origin: ID(1 + rnd.IntN(3)), Voters: Set(rnd.IntN(8)),
 			Life: uint8(rnd.IntN(256)), Kind: RecordKind(rnd.IntN(5)),
 		}
 		for range 1 + rnd.IntN(2) {
@@ -47,5 +48,7 @@ func TestPackedLog(t *testing.T) {
 		require.Nil(t, packed.more)
 	}
 	require.Equal(t, maxPackedRuns, longest)
-	require.Panics(t, func() { packed.pack(append(make([]Run, maxRuns), Run{Count: 256})) })
+	for _, last := range []Run{{Count: 256, Origin: ReplicaA}, {Count: 1}, {Count: 1, Origin: ReplicaA, Epoch: maxPackedEpoch + 1}} {
+		require.Panics(t, func() { packed.pack(append(slices.Repeat([]Run{{Count: 1, Origin: ReplicaA}}, maxRuns), last)) })
+	}
 }

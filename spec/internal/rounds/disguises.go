@@ -70,12 +70,11 @@ func (d disguise) apply(r *kraft.Replica, m *kraft.Msg) {
 	messageFields.renumber(m, d.numbers)
 }
 
-// farApart leaves gaps between all epochs, except that now still follows resting. No log with such epochs can be packed, which
-// would show their values.
+// farApart leaves gaps between all epochs, except that now still follows resting.
 var farApart = func() *numbering {
-	n := &numbering{resting: 10_000, now: 10_001}
+	n := &numbering{resting: 1000, now: 1001}
 	for e := range kraft.Epoch(maxEarlier + 1) {
-		n[e] = 300 * e
+		n[e] = 10 * e
 	}
 	return n
 }()
@@ -93,9 +92,6 @@ func (t *callTests) run(renamings []contract.Perm, isDone func() bool) {
 		t.require(c, 0, onEpochs, disguise{numbers: farApart}.apply)
 		for i := 0; i < t.model.Model().Size() && c.used()&upTo(maxEarlier) != 0; i++ {
 			t.require(c, 0, "depends on who wrote a record of an earlier epoch", disguise{adjacent, kraft.ID(i + 1)}.apply)
-		}
-		if c.message() == nil && violatedBy(replicaFields.renumber(new(c.r), farApart), new(history)).Without(violatedBy(&c.r, new(history))).Any() {
-			t.refuse(0, "an invariant %s", onEpochs)
 		}
 		t.testNames(c, renamings)
 		t.withPreVotes(&c.r, func(r *kraft.Replica) {

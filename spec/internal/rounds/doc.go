@@ -36,7 +36,7 @@
 //	disguises.go  the tests that a step does not depend on what the search forgets
 //	omitted.go    the tests of the steps that the search leaves out
 //	ends.go       the tests of epoch 0 and of rests
-//	source.go     the test of the source, by the rules in misuse.go and types.go; trusted.go lists the code that is exempt, and pins it
+//	source.go     the test of the source, by the rules in misuse.go, types.go and fields.go; trusted.go lists the code that is exempt, and pins it
 //
 // The sorting is known as communication closure (Elrad and Francez, 1982; Damian, Drăgoi, Militaru and Widder, CAV 2019).
 package rounds

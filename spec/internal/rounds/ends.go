@@ -83,14 +83,29 @@ func (t *omittedTests) testReplica(r *kraft.Replica, renamings []contract.Perm) 
 			t.audit.isAsymmetric = true
 		}
 	}
+	// The search checks only an outline of each replica, without pre-votes, and under one of its names.
+	if violated := claimed(kraft.ViolatedBy(r, historyOf(r))); violated.Any() {
+		t.refuse(0, "%s may be violated by a replica that is %s", kraft.AllProperties[violated.Lowest()].Name, r.Role)
+	}
 	t.withPreVotes(r, func(with *kraft.Replica) {
-		if t.model.Outline(with, contract.SightChecked) != t.model.Outline(r, contract.SightChecked) {
-			t.refuse(preVotes, "an invariant reads the pre-votes")
-		}
 		if other, _ := t.Rest(with); other != rest {
 			t.refuse(preVotes, "what a replica keeps for later epochs depends on pre-votes")
 		}
 	})
+}
+
+// historyOf returns a history that agrees with r in all, so that r can only violate a formula that reads no history.
+func historyOf(r *kraft.Replica) *kraft.Ghost {
+	g := &kraft.Ghost{Exposed: r.Log}
+	start := kraft.EpochStart{}
+	for _, run := range r.Log.Runs() {
+		if run.Epoch != start.Epoch {
+			start.Previous, start.Epoch = start.Epoch, run.Epoch
+			g.Starts.Add(start)
+		}
+		start.Offset += kraft.Offset(run.Count)
+	}
+	return g
 }
 
 // testInitial requires that the first round is the only one which the initial state has begun, and that it names only a true leader.

@@ -1,6 +1,7 @@
 package rounds
 
 import (
+	"cmp"
 	"go/ast"
 	"go/constant"
 	"go/token"
@@ -9,139 +10,144 @@ import (
 	"strings"
 )
 
-// This file has the rules for the source of the protocol. It may copy epochs and compare them with each other or with 0. It may copy
-// and compare records, but not read or choose their writers. It gets a new epoch or record only from the context that it was
-// given, where the audit sees that. It runs no function that this test cannot find.
-// A step then depends only on the order of the epochs, and none hides in a variable of another type.
+// This file has the rules for the source of the protocol. They permit a small part of Go: no interfaces, generics, channels,
+// goroutines or embedded fields, no conversions but those of numbers and texts, and only functions that this test can find.
+//
+// Such code may copy epochs and compare them with each other or with 0. It may copy and compare records, but not read or choose
+// their writers. It gets a new epoch or record only from the context that it was given, where the audit sees that. A step then
+// depends only on the order of the epochs, and none hides in a variable of another type.
 
 // sealedFields has the fields that only primitives may use, with what another use would do.
 var sealedFields = map[string]string{
 	"Run.Origin": "reads or sets who wrote a record",
 	"Log.runs":   "reads the encoding of a log", "Log.n": "reads the encoding of a log",
 	"Ctx.Trial":   "depends on earlier steps",
-	"Args.Epochs": "reads a number of epochs",
+	"Args.Epochs": "reads a number of epochs", "Model.Epochs": "reads a number of epochs",
+	"actionInfo.local": "takes another action",
 }
 
-// misuseIn returns what is wrong with one expression, or "".
-func (p *program) misuseIn(e ast.Expr, parents []ast.Node) string {
-	parent := parents[len(parents)-1]
+const unreadable = ", which the search by rounds cannot follow"
+
+// misuseIn returns what is wrong with one node, or "".
+func (p *program) misuseIn(n ast.Node, parents []ast.Node) string {
 	misuse := ""
-	switch e := e.(type) {
+	switch n := n.(type) {
+	case *ast.FuncDecl:
+		if n.Body == nil || n.Type.TypeParams != nil {
+			return "is generic, or has no body"
+		}
+	case *ast.GoStmt, *ast.SelectStmt:
+		return "uses goroutines" + unreadable
 	case *ast.Ident:
-		misuse = p.misuseOfName(e, parent)
+		misuse = p.misuseOfName(n, parents)
 	case *ast.SelectorExpr:
-		misuse = p.misuseOfField(e, parents)
+		misuse = p.misuseOfSelection(n, parents)
 	case *ast.CallExpr:
-		misuse = p.misuseInCall(e)
+		misuse = p.misuseInCall(n)
 	case *ast.CompositeLit:
-		misuse = p.misuseInLiteral(e)
+		misuse = p.misuseInLiteral(n)
 	}
-	if misuse != "" {
-		return misuse
+	if e, ok := n.(ast.Expr); ok && misuse == "" {
+		return cmp.Or(p.misuseOfType(e, parents), p.misuseOfEpoch(e, parents[len(parents)-1]))
 	}
-	if misuse := p.misuseOfType(e, parents); misuse != "" {
-		return misuse
-	}
-	return p.misuseOfEpoch(e, parent)
+	return misuse
 }
 
-func (p *program) misuseOfName(name *ast.Ident, parent ast.Node) string {
-	object := p.info.ObjectOf(name)
-	switch object.(type) {
-	case *types.PkgName, *types.Builtin, *types.Label:
+func (p *program) misuseOfName(name *ast.Ident, parents []ast.Node) string {
+	object, parent := p.info.ObjectOf(name), parents[len(parents)-1]
+	switch object := object.(type) {
+	case *types.PkgName, *types.Builtin, *types.Label, *types.Nil:
 		return ""
-	}
-	if name.Name == "_" {
-		return ""
-	}
-	if object == nil || anyPart(object.Type(), func(t types.Type) bool { return !has[*types.Struct](t) }, isInvalid) {
-		if used, ok := parent.(*ast.SelectorExpr); ok && used.Sel == name {
-			return "uses " + types.ExprString(used) + ", which the search by rounds cannot read"
+	case *types.Func:
+		if object.Pkg() != p.pkg && object.Signature().TypeParams() != nil {
+			return "" // one of knownImports; the type of its instance is tested
 		}
-		return "uses " + name.Name + ", which the search by rounds cannot read"
+	}
+	if name.Name == "_" && object == nil {
+		return ""
+	}
+	if object == nil || !p.isPlain(object.Type()) {
+		if used, ok := parent.(*ast.SelectorExpr); ok && used.Sel == name {
+			return "uses " + types.ExprString(used) + unreadable
+		}
+		return "uses " + name.Name + unreadable
 	}
 	for sealed, misuse := range sealedFields {
-		if typeName, field, _ := strings.Cut(sealed, "."); field == name.Name && object == p.field(typeName, field) {
+		typeName, field, _ := strings.Cut(sealed, ".")
+		_, isKey := parent.(*ast.KeyValueExpr)
+		if field == name.Name && object == p.field(typeName, field) && !(isKey && typeName == "actionInfo") {
 			return misuse
 		}
 	}
-	if p.isGlobal(object) && !slices.Contains(tables, name.Name) && (holdsCode(object.Type()) || anyPart(object.Type(), inData, p.isOneOf("Epoch"))) {
+	isTable := slices.Contains(tables, name.Name)
+	switch {
+	case !p.isGlobal(object):
+	case p.hasEpoch(object.Type()) || holdsCode(object.Type()) && !isTable:
 		return "keeps an epoch or a function in a variable of the package"
-	}
-	if f, ok := object.(*types.Func); ok && f.Signature().Recv() != nil {
-		if f != f.Origin() || f.Signature().RecvTypeParams() != nil || types.IsInterface(f.Signature().Recv().Type()) {
-			return "calls a method of a generic type or of an interface"
-		}
-	}
-	for argument := range p.info.Instances[name].TypeArgs.Types() {
-		switch {
-		case p.hasEpoch(argument) && object.Pkg() == p.pkg:
-			return "passes an epoch to generic code"
-		case holdsCode(argument) && !slices.Contains(readers, name.Name), p.embeds(argument, "Ctx"):
-			return "passes a function or a context to generic code"
-		}
+	case !isTable && isWritten(name, parents):
+		return "changes a variable of the package"
 	}
 	return ""
 }
 
-// readers has the generic functions of knownImports that may get a table.
-var readers = []string{"ContainsFunc", "IndexFunc"}
-
-func (p *program) misuseOfField(e *ast.SelectorExpr, parents []ast.Node) string {
-	field, ok := p.info.Uses[e.Sel].(*types.Var)
-	if !ok || !field.IsField() {
-		return ""
+func (p *program) misuseOfSelection(e *ast.SelectorExpr, parents []ast.Node) string {
+	selection := p.info.Selections[e]
+	if selection == nil {
+		return "" // a name in another package
 	}
-	isConstant := field == p.field("Ctx", field.Name()) || field == p.field("Model", field.Name()) || field == p.field("Rules", field.Name())
+	field := selection.Obj()
 	_, hasMethodCall := parents[len(parents)-1].(*ast.SelectorExpr) // which may take the field's address
 	switch {
-	case isConstant && anyPart(field.Type(), inData, p.isOneOf("Epoch")):
-		return "keeps an epoch outside the state"
+	case len(selection.Index()) > 1:
+		return "selects from an embedded field" + unreadable
+	case selection.Kind() != types.FieldVal:
 	case field == p.field("Run", "Epoch") && (hasMethodCall || isWritten(e, parents)):
 		return "changes the epoch of a record"
-	case holdsCode(field.Type()) && !p.isRulesOrEntry(pointee(p.info.TypeOf(e.X))) && field != p.field("Ctx", "Rules"):
+	case holdsCode(field.Type()) && !p.isRulesOrEntry(pointee(selection.Recv())) && field != p.field("Ctx", "Rules"):
 		return "takes a function from a field that is no rule"
-	case field == p.field("actionInfo", "local"):
-		return "takes another action"
 	}
 	return ""
 }
 
 func (p *program) misuseInCall(call *ast.CallExpr) string {
-	callee := p.info.Types[call.Fun]
-	if callee.IsType() {
+	if to := p.info.Types[call.Fun]; to.IsType() {
 		from := p.info.TypeOf(call.Args[0])
-		if from != nil && (p.hasEpoch(callee.Type) || p.hasEpoch(from)) && !types.Identical(callee.Type, from) {
+		switch {
+		case from == nil || types.Identical(to.Type, from), p.info.Types[call.Args[0]].IsNil():
+		case p.is(to.Type, "Epoch") || p.is(from, "Epoch"):
 			return "converts between an epoch and another type"
+		case !has[*types.Basic](to.Type) || !has[*types.Basic](from):
+			return "converts a value that is neither a number nor a text"
 		}
 		return ""
 	}
-	builtin := p.builtinOf(call)
-	for _, arg := range call.Args {
-		switch t := p.info.TypeOf(arg); {
-		case builtin == "make" && p.is(t, "Epoch"):
-			return "passes an epoch to make"
-		case builtin != "" && builtin != "len" && holdsCode(t):
-			return "passes a function to " + builtin
-		}
-	}
+	builtin, callee := p.builtinOf(call), types.ExprString(call.Fun)
 	if builtin == "recover" {
 		return "recovers from a panic"
+	}
+	for _, arg := range call.Args {
+		t := p.info.TypeOf(arg)
+		if builtin == "make" && p.is(t, "Epoch") {
+			return "passes an epoch to make"
+		}
+		if builtin != "" && builtin != "len" && t != nil && holdsCode(t) && !p.isModelError(arg, []ast.Node{call}) {
+			return "passes a function to " + callee
+		}
 	}
 	return ""
 }
 
 func (p *program) misuseInLiteral(e *ast.CompositeLit) string {
 	t := pointee(p.info.TypeOf(e))
-	if t == nil || isGeneric(t) {
+	switch {
+	case t == nil:
 		return "makes a value of an unknown type"
-	}
-	if p.embeds(t, "Ctx") {
+	case p.embeds(t, "Ctx"):
 		return "makes a context of its own"
 	}
 	for _, element := range e.Elts {
 		keyed, hasKey := element.(*ast.KeyValueExpr)
-		if !hasKey && p.isOneOf("Args", "Log", "Run")(t) {
+		if !hasKey && p.isOneOf("Args", "Log", "Model", "Run")(t) {
 			return "sets fields without naming them"
 		}
 		if p.is(t, "Run") && types.ExprString(keyed.Key) == "Epoch" {
@@ -151,31 +157,32 @@ func (p *program) misuseInLiteral(e *ast.CompositeLit) string {
 	return ""
 }
 
-// misuseOfType refuses the values through which code could get at a sealed field, or run a function that is not tested.
 func (p *program) misuseOfType(e ast.Expr, parents []ast.Node) string {
 	value := p.info.Types[e]
 	t := value.Type
-	if t == nil || value.IsBuiltin() {
+	if t == nil || value.IsBuiltin() || value.IsNil() {
 		return ""
 	}
 	_, isPointedTo := parents[len(parents)-1].(*ast.StarExpr)
 	switch {
+	case !p.isPlain(t):
+		return "uses a type" + unreadable
 	case p.embeds(t, "Ctx") && !(value.IsType() && isPointedTo):
 		return "makes a context of its own"
-	case !value.IsValue():
-	case anyPart(t, inValue, isInvalid):
-		return "uses a type that the search by rounds cannot read"
-	case anyPart(t, func(t types.Type) bool { return !has[*types.Pointer](t) || !has[*types.Struct](pointee(t)) }, isInterface):
-		return "uses an interface"
-	case holdsCode(t) && isWritten(e, parents) && !p.mayHoldCode(e, parents):
+	case p.isImportedAndChangesCode(e), value.IsValue() && holdsCode(t) && isWritten(e, parents) && !p.mayHoldCode(e, parents):
 		return "replaces a function"
 	}
-	for _, name := range append([]string{"Args", "Ctx", "Log", "Run"}, tableEntries...) {
-		if t := pointee(t); has[*types.Struct](t) && !p.is(t, name) && types.IdenticalIgnoreTags(t.Underlying(), p.typeNamed(name).Underlying()) {
-			return "imitates the type " + name
-		}
-	}
 	return ""
+}
+
+// isImportedAndChangesCode reports whether e is a function of another package that could reorder a table.
+func (p *program) isImportedAndChangesCode(e ast.Expr) bool {
+	selected, ok := e.(*ast.SelectorExpr)
+	if !ok || p.info.Selections[selected] != nil || selected.Sel.Name == "IndexFunc" || selected.Sel.Name == "ContainsFunc" {
+		return false
+	}
+	f, ok := p.info.TypeOf(e).(*types.Signature)
+	return ok && f.Params().Len() > 0 && has[*types.Slice](f.Params().At(0).Type()) && holdsCode(f.Params().At(0).Type())
 }
 
 // mayHoldCode reports whether a write can change no table: it sets a local variable or a rule, or only passes through e.

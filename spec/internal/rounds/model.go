@@ -67,12 +67,6 @@ func (s *model) Deliver(r *kraft.Replica, m *kraft.Msg, out *kraft.Steps) {
 	s.limit(out)
 }
 
-// Ignores is kraft.System.Ignores.
-func (s *model) Ignores(r *kraft.Replica, response *kraft.Msg) (ignores bool) {
-	s.actAs(r, response, func(r *kraft.Replica, m *kraft.Msg) { ignores = s.System.Ignores(r, m) })
-	return ignores
-}
-
 // left returns r as kraft.System.LeaveEpoch leaves it.
 func (s *model) left(r *kraft.Replica) kraft.Replica {
 	s.actAs(r, nil, func(r *kraft.Replica, _ *kraft.Msg) { s.LeaveEpoch(r) })

@@ -284,9 +284,6 @@ func (t *omittedTests) testPair(r *receiver, m *kraft.Msg, from origin) {
 		return // only a replica that has led an epoch is named as its leader
 	}
 	t.hasMadeRecords = false
-	if m.Response && m.Epoch < e && t.model.Ignores(r.Replica, m) && !t.hasMadeRecords {
-		return // most pairs end here
-	}
 	steps := t.stepsOf(r.Replica, m, &t.real)
 	if t.hasMadeRecords { // it could compare them with those whose writer these tests forget
 		t.refuse(classOf(m), "%s makes records for a message that the search leaves out", kraft.HandlerOf(m))

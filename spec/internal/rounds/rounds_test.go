@@ -235,3 +235,11 @@ func TestReplacedRuleIsRefused(t *testing.T) {
 	s.audit.testRules()
 	assert.Equal(t, "the rule MayAbandon is replaced outside CleanRules", s.audit.failure)
 }
+
+func TestInvariantsAreTestedOnWholeReplicas(t *testing.T) {
+	a := newRound(short(t, nil), kraft.Variant{}, form{}).audit
+	r := kraft.NewReplica(kraft.ReplicaA, 0)
+	r.Election.Epoch, r.HighWatermark = 1, 1
+	a.omitted.testReplica(&r, nil)
+	assert.Contains(t, a.failure, "CommittedStable may be violated by a replica")
+}

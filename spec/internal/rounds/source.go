@@ -2,6 +2,7 @@ package rounds
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"go/ast"
 	"go/build"
@@ -25,10 +26,10 @@ import (
 // roots has the functions that a search calls, and those that give it rules.
 var roots = []string{
 	"System.Local", "System.Deliver", "System.Network", "System.Route", "System.Observe", "System.ObserveMore", "System.Outline",
-	"ViolatedBy", "ViolatedByPair", "Concerns", "contextOf", "CleanRules",
+	"System.LeaveEpoch", "ViolatedBy", "ViolatedByPair", "Concerns", "contextOf", "CleanRules",
 }
 
-var ownMisuse = sync.OnceValue(func() string { return firstMisuse(kraft.Source) })
+var ownMisuse = sync.OnceValue(func() string { return cmp.Or(misuseOfFields(), firstMisuse(kraft.Source)) })
 
 // firstMisuse returns the first thing in the files of package kraft that the method cannot follow, or "".
 func firstMisuse(files fs.FS) string {
@@ -61,7 +62,7 @@ type program struct {
 	texts     map[*token.File][]byte
 	pkg       *types.Package
 	info      types.Info
-	// declarations has the functions and variables, by "name" or "Type.name".
+	// declarations has all but the constants that are no limits, by "name", "Type.name", "type Name" or "import file path".
 	declarations map[string]ast.Node
 	// tableUsers lists the declarations that can get at the functions in a table. They are tested, since they could replace one.
 	tableUsers []string
@@ -104,10 +105,15 @@ func readProgram(files fs.FS) (*program, error) {
 	}
 	p.info = types.Info{
 		Types: map[ast.Expr]types.TypeAndValue{}, Defs: map[*ast.Ident]types.Object{}, Uses: map[*ast.Ident]types.Object{},
-		Instances: map[*ast.Ident]types.Instance{},
+		Selections: map[*ast.SelectorExpr]*types.Selection{},
 	}
 	note := func(err error) { p.errors = append(p.errors, err.(types.Error)) }
 	p.pkg, _ = (&types.Config{Importer: knownImports, Error: note}).Check("kraft", p.positions, parsed, &p.info)
+	for _, name := range knownTypes {
+		if declared, ok := p.pkg.Scope().Lookup(name).(*types.TypeName); !ok || declared.IsAlias() {
+			return nil, fmt.Errorf("%s is not declared as a type of its own", name)
+		}
+	}
 	for _, file := range parsed {
 		p.addDeclarations(file)
 	}
@@ -143,10 +149,16 @@ func (p *program) addDeclarations(file *ast.File) {
 			add(d.Name, d)
 		case *ast.GenDecl:
 			for _, spec := range d.Specs {
-				if v, ok := spec.(*ast.ValueSpec); ok && d.Tok == token.VAR {
+				if t, ok := spec.(*ast.TypeSpec); ok {
+					p.declarations["type "+t.Name.Name] = t
+				} else if imported, ok := spec.(*ast.ImportSpec); ok {
+					p.declarations[fmt.Sprint("import ", path.Base(p.positions.Position(d.Pos()).Filename), imported.Path.Value)] = imported
+				} else if v := spec.(*ast.ValueSpec); d.Tok == token.VAR {
 					for _, name := range v.Names {
 						add(name, v)
 					}
+				} else if strings.HasPrefix(strings.ToLower(v.Names[0].Name), "max") { // a KIP may add other constants to trusted files
+					p.declarations["const "+v.Names[0].Name] = v
 				}
 			}
 		}
@@ -170,7 +182,7 @@ func (p *program) isGlobal(object types.Object) bool {
 
 // reach notes that a declaration refers to another.
 func (p *program) reach(name string, from use) {
-	if caller := unused[name]; p.declarations[name] == nil || caller != "" && caller == from.name && (from.isTrusted || slices.Contains(tables, caller)) {
+	if caller := unused[name]; p.declarations[name] == nil || caller != "" && caller == from.name {
 		return
 	}
 	u := use{name, slices.Contains(primitives, name) || from.isTrusted && p.isTrusted(name)}
@@ -179,50 +191,65 @@ func (p *program) reach(name string, from use) {
 	}
 }
 
-// test returns the first misuse in a declaration, and reaches what it refers to. It skips the arguments of panic, which ends a search.
+// test returns the first misuse in a declaration, and reaches what it refers to.
 func (p *program) test(u use) (misuse string) {
 	declaration := p.declarations[u.name]
 	refuse := func(pos token.Pos, failed string) {
-		if at := p.positions.Position(pos); misuse == "" && failed != "" && !u.isTrusted {
+		if misuse == "" && failed != "" {
+			at := p.positions.Position(pos)
 			misuse = fmt.Sprintf("%s (%s:%d) %s", u.name[strings.LastIndex(u.name, ".")+1:], at.Filename, at.Line, failed)
 		}
 	}
-	if f, ok := declaration.(*ast.FuncDecl); ok && f.Body == nil {
-		refuse(f.Pos(), "has no body")
-	}
-	var skipped []ast.Node
 	ast.PreorderStack(declaration, nil, func(n ast.Node, parents []ast.Node) bool {
-		if call, ok := n.(*ast.CallExpr); ok && p.builtinOf(call) == "panic" {
-			skipped = append(skipped, n)
-			return false
+		if p.isModelError(n, parents) {
+			return true // only its arguments count, since the search ends there
 		}
-		p.reachFrom(u, n)
-		if e, ok := n.(ast.Expr); ok && !u.isTrusted {
-			refuse(e.Pos(), p.misuseIn(e, parents))
+		if name, ok := n.(*ast.Ident); ok {
+			p.reachFrom(u, name)
+		}
+		if !u.isTrusted {
+			refuse(n.Pos(), p.misuseIn(n, parents))
 		}
 		return true
 	})
 	for _, err := range p.errors {
-		if has := func(n ast.Node) bool { return n.Pos() <= err.Pos && err.Pos < n.End() }; has(declaration) && !slices.ContainsFunc(skipped, has) {
+		if !u.isTrusted && declaration.Pos() <= err.Pos && err.Pos < declaration.End() {
 			refuse(err.Pos, "uses another package in a way that the search by rounds cannot read")
 		}
 	}
 	return misuse
 }
 
-func (p *program) reachFrom(u use, n ast.Node) {
-	name, ok := n.(*ast.Ident)
-	if !ok {
-		return
+// isModelError reports whether a node is the inner call in panic(modelError(…)), or the name in it.
+func (p *program) isModelError(n ast.Node, parents []ast.Node) bool {
+	if name, ok := n.(*ast.Ident); ok {
+		call, ok := parents[len(parents)-1].(*ast.CallExpr)
+		return ok && call.Fun == name && p.isModelError(call, parents[:len(parents)-1])
 	}
-	switch object := p.info.Uses[name].(type) {
+	call, ok := n.(*ast.CallExpr)
+	if !ok {
+		return false
+	}
+	name, _ := call.Fun.(*ast.Ident)
+	outer, ok := parents[len(parents)-1].(*ast.CallExpr)
+	return ok && p.builtinOf(outer) == "panic" && name != nil && p.info.Uses[name] == p.pkg.Scope().Lookup("modelError")
+}
+
+func (p *program) reachFrom(u use, name *ast.Ident) {
+	switch object := p.info.ObjectOf(name).(type) {
 	case *types.Func:
-		if object.Pkg() == p.pkg {
+		if object.Pkg() == p.pkg && p.info.Defs[name] == nil {
 			p.reach(keyOf(object), u)
 		}
 	case *types.Var:
-		if p.isGlobal(object) {
+		if p.isGlobal(object) && p.info.Defs[name] == nil {
 			p.reach(object.Name(), u)
+		}
+	case nil: // trusted code selects from a replica or a message that it has taken out of another package's type
+		for _, typeName := range p.pkg.Scope().Names() {
+			if method := typeName + "." + name.Name; p.declarations[method] != nil && (p.embeds(p.typeNamed("Replica"), typeName) || p.embeds(p.typeNamed("Msg"), typeName)) {
+				p.reach(method, u)
+			}
 		}
 	}
 }

@@ -3,6 +3,7 @@ package rounds
 import (
 	"fmt"
 	"io/fs"
+	"reflect"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -40,6 +41,8 @@ func TestTrustedCodeIsPinned(t *testing.T) {
 	require.Empty(t, firstMisuse(kraft.Source))
 	for old, changed := range map[string]string{
 		"if !s.Ctx.Understands(m) {":  "if m.Epoch = r.Election.Epoch; !s.Ctx.Understands(m) {",
+		"var packed uint64":           "var packed uint64 = 1",
+		"//spec:invariant withCopy:":  "//spec:goal withCopy:",
 		"add(ActionDrop, 0)":          "add(ActionDrop, 0, Msg{Dst: m.Src})",
 		"s.Ctx = contextOf(m)":        "s.Ctx = contextOf(m); s.Ctx.Rejoins = true",
 		"a.Origin == b.Origin &&":     "a.Origin != b.Origin &&",
@@ -51,6 +54,18 @@ func TestTrustedCodeIsPinned(t *testing.T) {
 	assert.Contains(t, firstMisuse(part), "set trustedDigest")
 	assert.Empty(t, firstMisuse(edited(t, "is a log: the LeaderChange record", "is another legend")))
 	assert.Empty(t, firstMisuse(edited(t, "// Try runs one action", "// Try takes one action")))
+}
+
+func TestAliasOfEpochIsRefused(t *testing.T) {
+	assert.Contains(t, firstMisuse(edited(t, "type Epoch int32", "type Epoch = number\ntype number int32")), "Epoch is not declared as a type of its own")
+}
+
+func TestFieldsThatActionsAreGiven(t *testing.T) {
+	assert.Empty(t, misuseOfFields())
+	type inner struct{ Amnesty [1]*kraft.Epoch }
+	type constants struct{ inner }
+	isEpoch := func(t reflect.Type) bool { return t == reflect.TypeFor[kraft.Epoch]() }
+	assert.Equal(t, "inner.Amnesty", firstField(reflect.TypeOf(constants{inner{}}), "", isEpoch, map[reflect.Type]bool{}))
 }
 
 func TestOnlyPlainFilesAreRead(t *testing.T) {
@@ -79,13 +94,13 @@ func TestMisusesOfEpochs(t *testing.T) {
 		{"return r.End[r.Election.Epoch] > 0", "", "computes with an epoch"},
 		{"return 1<<r.Election.Epoch == 128", "", "computes with an epoch"},
 		{"r.Life = uint8(r.Election.Epoch); return true", "", "converts between an epoch and another type"},
-		{"return *(*int32)(&r.Election.Epoch) == 7", "", "converts between an epoch and another type"},
-		{"return isSeven(r.Election.Epoch)", "func isSeven[T ~int32](x T) bool { return x == 7 }", "passes an epoch to generic code"},
+		{"return *(*int32)(&r.Election.Epoch) == 7", "", "converts a value"},
+		{"return isSeven(r.Election.Epoch)", "func isSeven[T ~int32](x T) bool { return x == 7 }", "uses isSeven"},
 		{"return len(make([]int, r.Election.Epoch)) == 7", "", "passes an epoch to make"},
 		{"return slices.Max([]Epoch{r.Election.Epoch}) == 7", "", "uses the epoch 7"},
 		{"return slices.Clone(r.Log.Runs())[0].Epoch == 7", "", "uses the epoch 7"},
 		{"return fmt.Sprint(r.Election) == `{7}`", "", "uses fmt.Sprint, which"},
-		{"var j judge = r; return j.late()", "type judge interface{ late() bool }\nfunc (r *Replica) late() bool { return r.Stored.Epoch > 7 }", "uses an interface"},
+		{"var j judge = r; return j.late()", "type judge interface{ late() bool }\nfunc (r *Replica) late() bool { return r.Stored.Epoch > 7 }", "uses j"},
 		{"return r.Log.LastRun().Origin == r.ID", "", "reads or sets who wrote a record"},
 		{"return r.Election.Epoch == contract.MaxProcesses-2", "", "uses the epoch 5"},
 		{"return r.Election.Epoch == math.MaxInt8", "", "uses math.MaxInt8, which"},
@@ -100,21 +115,26 @@ func TestMisusesOfEpochs(t *testing.T) {
 		{"return new(Ctx).nextEpoch(r) == r.Stored.Epoch", "", "passes a function to new"},
 		{"own := *c; return own.nextEpoch(r) == r.Stored.Epoch", "", "makes a context of its own"},
 		{"return []*Ctx{{}}[0].nextEpoch(r) == r.Stored.Epoch", "", "makes a context of its own"},
-		{"return fresh(c).nextEpoch(r) == r.Stored.Epoch", "func fresh[T any](*T) *T { return new(T) }", "passes a function or a context to generic code"},
+		{"return fresh(c).nextEpoch(r) == r.Stored.Epoch", "func fresh[T any](*T) *T { return new(T) }", "uses fresh"},
 		{"c.onMake = nil; return true", "", "takes a function from a field"},
 		{"run := r.Log.At(0); return run.sameRecords(Run{Origin: r.ID})", "", "reads or sets who wrote a record"},
 		{"run := r.Log.At(0); return run == Run{Count: 1, Epoch: run.Epoch}", "", "makes a record without ownRun"},
 		{"run := c.ownRun(r, Data, 1); run.Epoch = r.Log.LastEpoch(); return run == r.Log.At(0)", "", "changes the epoch of a record"},
-		{"return like(r.Log.At(0)).Count > 0", "type like Run", "imitates the type Run"},
+		{"return like(r.Log.At(0)).Count > 0", "type like Run", "converts a value"},
 		{"return r.Log.runs[0].Count > 7", "", "reads the encoding of a log"},
-		{"return boxed{r.Election.Epoch}.isSeven()", "type boxed = box[Epoch]\ntype box[T ~int32] struct{ e T }\nfunc (b box[T]) isSeven() bool { return b.e == 7 }", "calls a method of a generic type"},
+		{"return boxed{r.Election.Epoch}.isSeven()", "type boxed = box[Epoch]\ntype box[T ~int32] struct{ e T }\nfunc (b box[T]) isSeven() bool { return b.e == 7 }", "uses a type"},
 		{"return outer{{{r.Election.Epoch}}} == outer{{{7}}}", "type outer [1]inner\ntype inner [1]iter.Box[Epoch]", "(uses|makes) a"},
 		{"return Args{0, 0, 0, 0, false, 0, 0, false, 0, false, 0, 0, 0, 0, r.Election.Epoch, false, 0, 0, false, 0} == Args{}", "", "sets fields without naming them"},
 		{"a := Args{Count: 7}; return ActionResign.withCurrentArgs(&a) == 0", "", anywhere},
 		{"return true", "var _ = func() bool { offers[0].params = untested; return true }()\nfunc untested(*Model, *Replica, func(Args)) {}", "replaces a function"},
 		{"return true", "func table() []offer { return offers[:] }\nfunc init() { fmt.Println(table()) }", "uses fmt.Println"},
-		{"return asks(r)", "func asks[T interface{ late() bool }](x T) bool { return x.late() }\nfunc (r *Replica) late() bool { return r.Stored.Epoch > 7 }", "calls a method of"},
-		{"return opaque(r)", "func opaque(*Replica) bool", "has no body"},
+		{"return asks(r)", "func asks[T interface{ late() bool }](x T) bool { return x.late() }\nfunc (r *Replica) late() bool { return r.Stored.Epoch > 7 }", "uses asks"},
+		{"done := false; go func() { done = true }(); return done", "", "uses goroutines"},
+		{"panic(r.Election.Epoch == 7)", "", "uses the epoch 7"},
+		{"var w wrapped; w.Run = r.Log.At(0); return w.Count > 0", "type wrapped struct{ Run }", "selects from an embedded field"},
+		{"var t twin = r.Log.At(0); return t.Count > 0", "type twin = struct { Count int64; Epoch Epoch; Origin ID; Voters Set; Life uint8; Kind RecordKind }", "uses t"},
+		{"seen++; return seen > 7", "var seen int", "changes a variable of the package"},
+		{"return opaque(r)", "func opaque(*Replica) bool", "is generic, or has no body"},
 
 		{"return max(r.Election.Epoch, r.Log.LastEpoch()) >= r.Stored.Epoch && r.Stored.Epoch != 0", "", ""},
 		{"return slices.Max([]Epoch{r.Election.Epoch, r.Log.LastEpoch()}) == r.Stored.Epoch", "", ""},

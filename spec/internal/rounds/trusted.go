@@ -22,14 +22,17 @@ import (
 // and delivers, the history, the guarantees, and a few primitives. The protocol's actions and rules are not among it.
 
 // trustedDigest identifies that code, apart from its comments and texts. After a change, read the argument again, and then update this.
-const trustedDigest = "a12ba22320a9afcf"
+const trustedDigest = "b45ee57779c70666"
 
 var (
 	// All of these files is trusted, and so are the methods of these types. Actions cannot call such code without its being tested.
 	trustedFiles = []string{
-		"invariants.go", "model_rounds.go", "model_script.go", "model_symmetry.go", "model_system.go", "prop_check.go", "prop_history.go",
+		"data_log.go", "data_longlog.go", "data_packedlog.go", "data_sets.go", "data_snapshots.go", "former_actions.go", "invariants.go",
+		"model_error.go", "model_pack.go", "model_rounds.go", "model_script.go", "model_symmetry.go", "model_system.go",
+		"prop_check.go", "prop_history.go",
 	}
 	trustedTypes = []string{"Ghost", "System"}
+	trustedNames = []string{"Ctx.Take", "Model.MayStand", "Model.Size"}
 
 	// primitives break a rule, but show no caller the value of an epoch or the writer of a record. The audit watches the first two.
 	primitives = []string{
@@ -37,15 +40,9 @@ var (
 		"CommonPrefix", "Log.Append", "Log.Runs", "Log.arrayRuns", "Log.pack", "Log.set", "Log.unpack",
 	}
 
-	// unused has the functions that cannot make a step of a round depend on an epoch, each with the only declaration that may refer to it.
-	unused = map[string]string{
-		// Model.Check refuses the constants that offer these, and the audit their steps.
-		"Ctx.SkipEpochs": "ActionTable", "skips": "offers", "Ctx.RestoreOldDisk": "ActionTable", "Model.MayStand": "System.beyond",
-		// These name a step, translate a recorded one, copy the variable that a variant names, and return a constant.
-		"mustPack": "System.Try", "Args.setCount": "ActionID.withCurrentArgs", "restoreField": "System.Take", "Model.HasKIP": "System.drafts",
-	}
-	// dispatchers choose the action that a step runs.
-	dispatchers = []string{"Ctx.Take", "ActionID.current", "ActionID.withCurrentArgs"}
+	// unused has the functions that are not followed, each with the only declaration that may refer to it. Model.Check refuses the
+	// constants that offer the first three, and the audit their steps. The last sees no state.
+	unused = map[string]string{"Ctx.SkipEpochs": "ActionTable", "skips": "offers", "Ctx.RestoreOldDisk": "ActionTable", "Model.HasKIP": "System.drafts"}
 
 	// tables has the only variables of the package that hold functions which a search calls, and tableEntries the types of their entries.
 	tables, tableEntries = []string{"ActionTable", "offers"}, []string{"actionInfo", "offer"}
@@ -56,16 +53,25 @@ func (p *program) isTrusted(name string) bool {
 	receiver, _, isMethod := strings.Cut(name, ".")
 	file := path.Base(p.positions.Position(p.declarations[name].Pos()).Filename)
 	return slices.Contains(trustedFiles, file) || isMethod && slices.Contains(trustedTypes, receiver) ||
-		slices.Contains(primitives, name) || unused[name] != "" || slices.Contains(dispatchers, name) || hasPromise(p.declarations[name])
+		slices.Contains(primitives, name) || unused[name] != "" || slices.Contains(trustedNames, name) ||
+		slices.ContainsFunc(directivesOf(p.declarations[name]), promise.MatchString)
 }
 
-var promise = regexp.MustCompile(`^//spec:(always|invariant|part)\b.*:.*\b(sorted|leaders)\b`)
+var (
+	formula = regexp.MustCompile(`^//spec:(always|invariant|part)\b`)
+	promise = regexp.MustCompile(`:.*:.*\b(sorted|leaders)\b`)
+)
 
-func hasPromise(declaration ast.Node) bool {
-	f, ok := declaration.(*ast.FuncDecl)
-	return ok && f.Doc != nil && slices.ContainsFunc(f.Doc.List, func(line *ast.Comment) bool {
-		return promise.MatchString(line.Text)
-	})
+// directivesOf returns those that make a function the formula of a guarantee.
+func directivesOf(declaration ast.Node) (directives []string) {
+	if f, ok := declaration.(*ast.FuncDecl); ok && f.Doc != nil {
+		for _, line := range f.Doc.List {
+			if formula.MatchString(line.Text) {
+				directives = append(directives, line.Text)
+			}
+		}
+	}
+	return directives
 }
 
 // changeOfTrusted says what to do if the trusted code has changed, and is "" otherwise.
@@ -76,6 +82,7 @@ func (p *program) changeOfTrusted() string {
 			continue
 		}
 		n := p.declarations[name]
+		fmt.Fprintln(sum, name, directivesOf(n))
 		file := p.positions.File(n.Pos())
 		text := p.texts[file][file.Offset(n.Pos()):file.Offset(n.End())]
 		var s scanner.Scanner

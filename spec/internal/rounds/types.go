@@ -7,6 +7,9 @@ import (
 
 // This file has the questions that the test of the source asks about types.
 
+// knownTypes has those that the rules name.
+var knownTypes = []string{"Args", "Ctx", "Epoch", "Log", "Model", "Msg", "Replica", "Rules", "Run", "actionInfo", "offer"}
+
 func (p *program) typeNamed(name string) types.Type { return p.pkg.Scope().Lookup(name).Type() }
 
 func (p *program) is(t types.Type, name string) bool {
@@ -38,10 +41,8 @@ func (p *program) leadsToTable(t types.Type) bool {
 	return leads
 }
 
-// hasEpoch reports whether a type is Epoch, or holds one other than in a named field.
-func (p *program) hasEpoch(t types.Type) bool {
-	return anyPart(t, func(t types.Type) bool { return !has[*types.Struct](t) }, p.isOneOf("Epoch"))
-}
+// hasEpoch reports whether a value of a type can hold or point to an epoch.
+func (p *program) hasEpoch(t types.Type) bool { return anyPart(t, inData, p.isOneOf("Epoch")) }
 
 // embeds reports whether a value of a type has one of a named type within it.
 func (p *program) embeds(t types.Type, name string) bool { return anyPart(t, inValue, p.isOneOf(name)) }
@@ -95,18 +96,30 @@ func has[Kind types.Type](t types.Type) bool {
 	return ok
 }
 
-func isInvalid(t types.Type) bool { return t.Underlying() == types.Typ[types.Invalid] }
-
-func isGeneric(t types.Type) bool {
-	_, isParameter := types.Unalias(t).(*types.TypeParam)
-	return isParameter
+// isPlain reports whether tested code may use a type. The fields behind a pointer count only once they are selected.
+func (p *program) isPlain(t types.Type) bool {
+	isOpen := func(t types.Type) bool { return !has[*types.Pointer](t) || !has[*types.Struct](pointee(t)) }
+	return !anyPart(t, isOpen, func(t types.Type) bool {
+		t = types.Unalias(t)
+		if isPointer := has[*types.Pointer](t); isPointer && !isOpen(t) {
+			t = types.Unalias(pointee(t))
+		}
+		named, isNamed := t.(*types.Named)
+		switch underlying := t.Underlying().(type) {
+		case *types.Basic:
+			return underlying.Kind() == types.Invalid
+		case *types.Struct:
+			return !isNamed && p.hasEpoch(t) || isNamed && named.TypeArgs().Len()+named.TypeParams().Len() > 0
+		case *types.Array, *types.Slice, *types.Map, *types.Pointer, *types.Signature, *types.Tuple:
+			return isNamed && named.TypeArgs().Len()+named.TypeParams().Len() > 0
+		}
+		return true // an interface, a type parameter or a channel
+	})
 }
-
-func isInterface(t types.Type) bool { return types.IsInterface(t) && !isGeneric(t) }
 
 // holdsCode reports whether a value of a type can hold or point to a function.
 func holdsCode(t types.Type) bool {
-	return anyPart(t, inData, func(t types.Type) bool { return has[*types.Signature](t) || isInterface(t) })
+	return anyPart(t, inData, func(t types.Type) bool { return has[*types.Signature](t) || types.IsInterface(t) })
 }
 
 // pointee returns the type that t points to, or t if it is no pointer.
