@@ -48,7 +48,7 @@ func (c *Ctx) acceptsRecords(r *Replica) bool {
 // ownRun returns new records of r.
 func (c *Ctx) ownRun(r *Replica, kind RecordKind, count int64) Run {
 	if c.onMake != nil {
-		c.onMake(c.action, r, false)
+		(*c.onMake)(c.action, r, false)
 	}
 	return Run{Count: count, Epoch: r.Election.Epoch, Origin: r.ID, Life: r.Life, Kind: kind}
 }

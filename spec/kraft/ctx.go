@@ -71,14 +71,14 @@ type Ctx struct {
 	Timer TimerEffect
 
 	action ActionID
-	// onMake, if not nil, sees each call of nextEpoch and ownRun. See [System.Watch].
-	onMake func(a ActionID, r *Replica, isEpoch bool)
+	// onMake, if not nil, sees each call of nextEpoch and ownRun. See [System.Watch]. A pointer keeps Ctx comparable.
+	onMake *func(a ActionID, r *Replica, isEpoch bool)
 }
 
 // nextEpoch returns the epoch after that of r. Actions otherwise only copy and compare epochs.
 func (c *Ctx) nextEpoch(r *Replica) Epoch {
 	if c.onMake != nil {
-		c.onMake(c.action, r, true)
+		(*c.onMake)(c.action, r, true)
 	}
 	return r.Election.Epoch + 1
 }

@@ -81,6 +81,8 @@ func (p *program) constant(e ast.Expr) (value term, ok bool) {
 		return operand(p.typeName(e) + "{}"), true
 	case *types.Array:
 		return operand(types.TypeString(t, nil) + "{}"), true
+	case *types.Pointer:
+		return operand("nil"), true
 	case *types.Basic:
 		if t.Kind() != types.Bool {
 			return operand("0"), true
@@ -91,7 +93,7 @@ func (p *program) constant(e ast.Expr) (value term, ok bool) {
 	return term{}, false
 }
 
-var zeroValue = regexp.MustCompile(`^(0|false|[\w\[\]]+\{\})$`)
+var zeroValue = regexp.MustCompile(`^(0|nil|false|[\w\[\]]+\{\})$`)
 
 // skipsWrite reports whether the page leaves out the assignment of a value to a field.
 func (f formula) skipsWrite(field ast.Expr, operator token.Token, value ast.Expr) bool {

@@ -22,7 +22,7 @@ import (
 // and delivers, the history, the guarantees, and a few primitives. The protocol's actions and rules are not among it.
 
 // trustedDigest identifies that code, apart from its comments and texts. After a change, read the argument again, and then update this.
-const trustedDigest = "b45ee57779c70666"
+const trustedDigest = "b9471b200ca78f2e"
 
 var (
 	// All of these files is trusted, and so are the methods of these types. Actions cannot call such code without its being tested.
