@@ -27,7 +27,7 @@ import (
 const (
 	roundsEdits = 300
 	// oracleStates limits each bounded search, and oracleWalks the behaviours of each walk.
-	oracleStates = 100_000
+	oracleStates = 300_000
 	oracleWalks  = 400
 )
 
@@ -113,6 +113,12 @@ func roundsChild() error {
 	}
 	kraft.Source = files
 	c, err := compareWithOracle(module.Variant{}, kraft.Variant{}, "all")
+	if err == nil && c.Result == roundsHold {
+		var without comparison
+		if without, err = compareWithOracle(module.Variant{}, kraft.Variant{}, "none"); without.Result == roundsFalsely {
+			c = without
+		}
+	}
 	if err != nil {
 		return err
 	}
@@ -160,15 +166,17 @@ func byRounds(name string, v module.Variant, preVote string) (comparison, error)
 // oracleSettings has the constants of the oracle's models. Each has three voters, and only a part of the behaviours of rounds.
 var oracleSettings = []string{
 	"epochs=2 in-flight=2 crashes=1",
+	"epochs=2 immediate=Vote,BeginQuorumEpoch,Fetch silent=BeginQuorumEpoch stand=A/C crashes=1 records=1",
+	"epochs=4 immediate=Vote,BeginQuorumEpoch,Fetch silent=BeginQuorumEpoch stand=A/C/A/C",
 	"epochs=2 immediate=all crashes=1 records=1 resignations=1",
-	"epochs=4 immediate=all stand=A/C/A/C",
 	"epochs=6 immediate=all records=2 crashes=4 resignations=2",
 	"epochs=5 immediate=Vote,BeginQuorumEpoch in-flight=3 records=2 crashes=3 resignations=2",
 	"epochs=5 immediate=Fetch in-flight=4 records=2 crashes=3 resignations=2",
 	"epochs=4 in-flight=6 records=2 crashes=2 resignations=2",
 }
 
-// oracle returns a violation of a guarantee that rounds decide, or "". It searches the first three models, and walks through all.
+// oracle returns a violation of a guarantee that rounds decide, or "". It walks through all models. Without Pre-Vote it also
+// searches the first three, whose bugs otherwise lie too deep.
 func oracle(v kraft.Variant, preVote string) (objection string, err error) {
 	var claimed []string
 	for i, p := range kraft.AllProperties {
@@ -184,7 +192,7 @@ func oracle(v kraft.Variant, preVote string) (objection string, err error) {
 			}
 		}
 		run := spec.Subject(shortLogs{kraft.NewSystem(m, v)})
-		if i < 3 {
+		if i < 3 && preVote == "none" {
 			r, err := run.Run(checker.Options{Workers: 1, MaxDistinct: oracleStates, Properties: claimed, SkipValidation: true})
 			if err != nil || len(r.Violations) > 0 {
 				return objectionOf(err, m, func() string { return r.Violations[0].Property }), nil

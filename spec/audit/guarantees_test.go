@@ -31,6 +31,7 @@ func passedGate(untested string) *gate.Gate {
 		for _, model := range m.Models {
 			if !model.Deep && model.Unsafe == "" {
 				g.Results[model.Name] = &checker.Result{Status: checker.Holds, Distinct: model.Distinct, Properties: verdicts}
+				g.Results[model.Name].Rounds = &report.Rounds{Unchecked: []string{"LinearizableRead", "HwSound"}}
 			}
 		}
 		if m.Walks != nil {
@@ -68,6 +69,7 @@ func TestLastScreen(t *testing.T) {
 	assert.Contains(t, text, "check: all pass. With three voters, make check exhausts elections and commits for any number of epochs, "+
 		"crashes and resignations, with every order and loss of messages (one at a time on each connection), as long as no log exceeds "+
 		"two records, counting the one that each leader writes first. That model sets only pre-vote, crashes, records and resignations")
+	assert.Contains(t, text, "nor of LinearizableRead or HwSound")
 	assert.Regexp(t, `Of the \d+ with three or more voters, \d+ deliver some requests and their responses in one step, \d+ limit`, text)
 	assert.Contains(t, text, "No correct code reaches Wrong")
 	assert.Contains(t, text, "Not reached: - Rare: two things meet - Late: it comes last")

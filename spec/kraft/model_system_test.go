@@ -163,9 +163,9 @@ func TestRefusedActionsChangeNothing(t *testing.T) {
 func TestLogOverflow(t *testing.T) {
 	var l Log
 	for e := Epoch(1); e <= maxPackedRuns; e++ {
-		l.Append(Run{Count: 1, Epoch: e})
+		l.Append(Run{Count: 1, Epoch: e, Origin: ReplicaA})
 	}
-	assert.Panics(t, func() { l.Append(Run{Count: 1, Epoch: 99}) })
+	assert.Panics(t, func() { l.Append(Run{Count: 1, Epoch: 1, Origin: ReplicaB}) })
 	large := NewLargeLog()
 	for e := Epoch(1); e <= 3*maxRuns; e++ {
 		large.Append(Run{Count: 2, Epoch: e})

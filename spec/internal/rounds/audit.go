@@ -174,7 +174,7 @@ func epochCondition(r *kraft.Replica, m *kraft.Msg, step *step) string {
 	next, sent := &step.Next, &step.Sends[0]
 	before, after := r.Election.Epoch, next.Election.Epoch
 	switch {
-	case actionOf(step) == kraft.ActionSkipEpochs, actionOf(step) == kraft.ActionRestoreOldDisk:
+	case isUntested(step):
 		return "is offered, although its source is not tested"
 	case after < before:
 		return "returns to an earlier epoch"
@@ -184,6 +184,8 @@ func epochCondition(r *kraft.Replica, m *kraft.Msg, step *step) string {
 		return "skips an epoch"
 	case m != nil && after != before && after != m.Epoch:
 		return "enters another epoch than that of its message"
+	case step.SendN > 0 && isRumour(sent):
+		return "sends a message without a kind"
 	case step.SendN > 0 && (sent.Epoch != after || sent.Src != r.ID):
 		return "sends a message that does not have its sender's epoch and id"
 	}
@@ -214,6 +216,11 @@ func leaderCondition(r *kraft.Replica, m *kraft.Msg, step *step) string {
 }
 
 func actionOf(s *step) kraft.ActionID { return kraft.ActionID(s.Instance.Action) }
+
+// isUntested reports whether a step is of an action that no model by rounds offers, and whose source is therefore not tested.
+func isUntested(s *step) bool {
+	return actionOf(s) == kraft.ActionSkipEpochs || actionOf(s) == kraft.ActionRestoreOldDisk
+}
 
 // stepsOf lists the model's steps of r in out: those that handle m, or the local ones if m is nil.
 func (a *audit) stepsOf(r *kraft.Replica, m *kraft.Msg, out *kraft.Steps) []step {

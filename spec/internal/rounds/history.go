@@ -33,6 +33,9 @@ func (h *history) forgetWhen() {
 func (s *round) RestGhost(h *history) (history, epochSet) {
 	rest := history{Ghost: kraft.Ghost{Exposed: h.Exposed, Chosen: h.Chosen}, Earlier: h.Earlier}
 	for _, begun := range h.Starts.All() {
+		if begun.Offset != kraft.Offset(uint8(begun.Offset)) {
+			s.audit.refuse(0, "an epoch begins at offset %d", begun.Offset)
+		}
 		*rest.startOf(begun.Epoch) = start{true, uint8(begun.Offset), uint8(begun.Previous)}
 	}
 	return rest, ghostFields.used(ghostFields.forgetWriters(&rest.Ghost))

@@ -43,7 +43,7 @@ func (p *program) misuseIn(n ast.Node, parents []ast.Node) string {
 	case *ast.SelectorExpr:
 		misuse = p.misuseOfSelection(n, parents)
 	case *ast.CallExpr:
-		misuse = p.misuseInCall(n)
+		misuse = cmp.Or(p.misuseInTable(parents), p.misuseInCall(n))
 	case *ast.CompositeLit:
 		misuse = p.misuseInLiteral(n)
 	}
@@ -96,15 +96,30 @@ func (p *program) misuseOfSelection(e *ast.SelectorExpr, parents []ast.Node) str
 		return "" // a name in another package
 	}
 	field := selection.Obj()
-	_, hasMethodCall := parents[len(parents)-1].(*ast.SelectorExpr) // which may take the field's address
 	switch {
 	case len(selection.Index()) > 1:
 		return "selects from an embedded field" + unreadable
 	case selection.Kind() != types.FieldVal:
-	case field == p.field("Run", "Epoch") && (hasMethodCall || isWritten(e, parents)):
+		if receiver := field.(*types.Func).Signature().Recv().Type(); has[*types.Pointer](receiver) && p.is(pointee(receiver), "Epoch") {
+			return "calls a method that may change the epoch of a record"
+		}
+	case field == p.field("Run", "Epoch") && isWritten(e, parents):
 		return "changes the epoch of a record"
 	case holdsCode(field.Type()) && !p.isRulesOrEntry(pointee(selection.Recv())) && field != p.field("Ctx", "Rules"):
 		return "takes a function from a field that is no rule"
+	}
+	return ""
+}
+
+// misuseInTable refuses a call that builds an entry of a table, whose functions could then share a variable with other code.
+func (p *program) misuseInTable(parents []ast.Node) string {
+	variable, ok := parents[0].(*ast.ValueSpec)
+	isInFunction := slices.ContainsFunc(parents, func(n ast.Node) bool {
+		_, ok := n.(*ast.FuncLit)
+		return ok
+	})
+	if ok && !isInFunction && slices.ContainsFunc(variable.Names, func(name *ast.Ident) bool { return slices.Contains(tables, name.Name) }) {
+		return "calls a function to build a table"
 	}
 	return ""
 }
@@ -140,8 +155,8 @@ func (p *program) misuseInCall(call *ast.CallExpr) string {
 func (p *program) misuseInLiteral(e *ast.CompositeLit) string {
 	t := pointee(p.info.TypeOf(e))
 	switch {
-	case t == nil:
-		return "makes a value of an unknown type"
+	case t == nil || !p.isPlain(t):
+		return "makes a value of a type" + unreadable
 	case p.embeds(t, "Ctx"):
 		return "makes a context of its own"
 	}
@@ -222,6 +237,8 @@ func (p *program) misuseOfEpoch(e ast.Expr, parent ast.Node) string {
 		return "computes with an epoch, which only c.nextEpoch(r) may do"
 	case value.Value != nil && constant.Sign(value.Value) != 0:
 		return "uses the epoch " + value.Value.String()
+	case value.Value != nil && types.ExprString(e) != "0" && types.ExprString(e) != "Epoch(0)":
+		return "names an epoch by a constant, whose value may come from another package"
 	}
 	return ""
 }

@@ -87,6 +87,8 @@ func (s *model) actAs(r *kraft.Replica, m *kraft.Msg, run func(*kraft.Replica, *
 func (s *model) limit(out *kraft.Steps) {
 	keepSteps(out, func(step *step) bool {
 		switch {
+		case isUntested(step): // the audit must see it
+			return true
 		case step.Next.Log.End() > kraft.Offset(s.Model().LongestLog):
 			out.Stopped(s.logBound)
 		case s.Model().Snapshots > 0 && len(step.Next.Snapshots.All()) > maxSnapshots:

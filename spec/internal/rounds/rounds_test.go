@@ -172,7 +172,7 @@ func TestOnePropertyRestsOnAll(t *testing.T) {
 	subject := Subject(short(t, map[string]string{"pre-vote": "none", "crashes": "0", "resignations": "0"}), kraft.Variant{Mutation: mutation})
 	r, err := subject.Run(checker.Options{Symmetry: true, Properties: []string{"MonotonicEpoch"}})
 	require.NoError(t, err)
-	assert.Contains(t, r.Refusal(), "the method rests on all guarantees")
+	assert.Regexp(t, "^CommittedStable (may|seems to) be violated", r.Refusal())
 	assert.Equal(t, "open", r.Properties[0].Verdict)
 
 	_, err = subject.Run(checker.Options{Properties: []string{"HwSound"}})
@@ -242,4 +242,24 @@ func TestInvariantsAreTestedOnWholeReplicas(t *testing.T) {
 	r.Election.Epoch, r.HighWatermark = 1, 1
 	a.omitted.testReplica(&r, nil)
 	assert.Contains(t, a.failure, "CommittedStable may be violated by a replica")
+}
+
+func TestValuesThatTheSearchReservesAreRefused(t *testing.T) {
+	r := kraft.NewReplica(kraft.ReplicaA, 0)
+	sends := step{Next: r, SendN: 1}
+	sends.Sends[0].Src = r.ID
+	assert.Equal(t, "sends a message without a kind", epochCondition(&r, nil, &sends))
+
+	s, h := newRound(short(t, nil), kraft.Variant{}, form{}), history{}
+	h.Starts.Add(kraft.EpochStart{Epoch: now, Offset: -256})
+	s.RestGhost(&h)
+	assert.Equal(t, "an epoch begins at offset -256", s.audit.failure)
+
+	var steps kraft.Steps
+	restores := steps.Add()
+	restores.Instance.Action = contract.ActionID(kraft.ActionRestoreOldDisk)
+	restores.Next.Log.Append(kraft.Run{Count: 3})
+	s.model.limit(&steps)
+	require.Len(t, steps.List, 1)
+	assert.Contains(t, epochCondition(&r, nil, &steps.List[0]), "its source is not tested")
 }

@@ -11,6 +11,7 @@ import (
 	"go/types"
 	"io"
 	"io/fs"
+	"maps"
 	"path"
 	"regexp"
 	"slices"
@@ -117,6 +118,7 @@ func readProgram(files fs.FS) (*program, error) {
 	for _, file := range parsed {
 		p.addDeclarations(file)
 	}
+	p.findTableUsers()
 	return p, nil
 }
 
@@ -136,12 +138,6 @@ func (p *program) addDeclarations(file *ast.File) {
 			key = fmt.Sprint(path.Base(p.positions.Position(name.Pos()).Filename), " ", len(p.declarations), ".", key)
 		}
 		p.declarations[key] = n
-		for part := range ast.Preorder(n) {
-			if name, ok := part.(*ast.Ident); ok && p.info.ObjectOf(name) != nil && p.leadsToTable(p.info.ObjectOf(name).Type()) {
-				p.tableUsers = append(p.tableUsers, key)
-				break
-			}
-		}
 	}
 	for _, declaration := range file.Decls {
 		switch d := declaration.(type) {
@@ -160,6 +156,28 @@ func (p *program) addDeclarations(file *ast.File) {
 				} else if strings.HasPrefix(strings.ToLower(v.Names[0].Name), "max") { // a KIP may add other constants to trusted files
 					p.declarations["const "+v.Names[0].Name] = v
 				}
+			}
+		}
+	}
+}
+
+// findTableUsers goes by the name where code has no types, as within a literal of another package.
+func (p *program) findTableUsers() {
+	leadingNames := map[string]bool{}
+	for name, object := range p.info.Defs {
+		if object != nil && p.leadsToTable(object.Type()) {
+			leadingNames[name.Name] = true
+		}
+	}
+	for _, key := range slices.Sorted(maps.Keys(p.declarations)) {
+		if _, isType := p.declarations[key].(*ast.TypeSpec); isType {
+			continue
+		}
+		for n := range ast.Preorder(p.declarations[key]) {
+			name, ok := n.(*ast.Ident)
+			if ok && leadingNames[name.Name] && (p.info.ObjectOf(name) == nil || p.leadsToTable(p.info.ObjectOf(name).Type())) {
+				p.tableUsers = append(p.tableUsers, key)
+				break
 			}
 		}
 	}

@@ -56,6 +56,11 @@ func TestTrustedCodeIsPinned(t *testing.T) {
 	assert.Empty(t, firstMisuse(edited(t, "// Try runs one action", "// Try takes one action")))
 }
 
+func TestTablesAreLiterals(t *testing.T) {
+	built := edited(t, "{params: losses},", "func() offer { return offer{params: losses} }(),")
+	assert.Contains(t, firstMisuse(built), "calls a function to build a table")
+}
+
 func TestAliasOfEpochIsRefused(t *testing.T) {
 	assert.Contains(t, firstMisuse(edited(t, "type Epoch int32", "type Epoch = number\ntype number int32")), "Epoch is not declared as a type of its own")
 }
@@ -122,7 +127,7 @@ func TestMisusesOfEpochs(t *testing.T) {
 		{"run := c.ownRun(r, Data, 1); run.Epoch = r.Log.LastEpoch(); return run == r.Log.At(0)", "", "changes the epoch of a record"},
 		{"return like(r.Log.At(0)).Count > 0", "type like Run", "converts a value"},
 		{"return r.Log.runs[0].Count > 7", "", "reads the encoding of a log"},
-		{"return boxed{r.Election.Epoch}.isSeven()", "type boxed = box[Epoch]\ntype box[T ~int32] struct{ e T }\nfunc (b box[T]) isSeven() bool { return b.e == 7 }", "uses a type"},
+		{"return boxed{r.Election.Epoch}.isSeven()", "type boxed = box[Epoch]\ntype box[T ~int32] struct{ e T }\nfunc (b box[T]) isSeven() bool { return b.e == 7 }", "makes a value of a type"},
 		{"return outer{{{r.Election.Epoch}}} == outer{{{7}}}", "type outer [1]inner\ntype inner [1]iter.Box[Epoch]", "(uses|makes) a"},
 		{"return Args{0, 0, 0, 0, false, 0, 0, false, 0, false, 0, 0, 0, 0, r.Election.Epoch, false, 0, 0, false, 0} == Args{}", "", "sets fields without naming them"},
 		{"a := Args{Count: 7}; return ActionResign.withCurrentArgs(&a) == 0", "", anywhere},
@@ -134,6 +139,10 @@ func TestMisusesOfEpochs(t *testing.T) {
 		{"var w wrapped; w.Run = r.Log.At(0); return w.Count > 0", "type wrapped struct{ Run }", "selects from an embedded field"},
 		{"var t twin = r.Log.At(0); return t.Count > 0", "type twin = struct { Count int64; Epoch Epoch; Origin ID; Voters Set; Life uint8; Kind RecordKind }", "uses t"},
 		{"seen++; return seen > 7", "var seen int", "changes a variable of the package"},
+		{"run := r.Log.At(0); (run.Epoch).clear(); return true", "func (e *Epoch) clear() { *e = 0 }", "calls a method that may change"},
+		{"return len(boxes{{r}}) > 0", "type box struct{ v any }\ntype boxes []*box", "makes a value of a type"},
+		{"return r.Election.Epoch == seven", "const seven = Epoch(len([...]bool{math.Seven: true}) - 1)", "names an epoch by a constant"},
+		{"return true", "var _ = iter.Map{func() string { offers[0].params = nil; return `` }(): nil}", "(uses|makes) "},
 		{"return opaque(r)", "func opaque(*Replica) bool", "is generic, or has no body"},
 
 		{"return max(r.Election.Epoch, r.Log.LastEpoch()) >= r.Stored.Epoch && r.Stored.Epoch != 0", "", ""},
