@@ -203,7 +203,7 @@ var pure = []struct {
 	whole []string
 }{
 	{"spec", "checker/contract", "checker/contract", []string{"spec/audit/...", "spec/internal/...", "spec/quorate/..."}, []string{"checker", "checker/module", "spec/internal/former", "spec/internal/rounds"}}, // audit runs the checker, and spec cannot import it
-	{"checker/module", "checker", "checker/contract", nil, []string{"checker", "checker/contract", "checker/liveness", "checker/report"}},                                                // it describes how to run a specification, but runs none
+	{"checker/module", "checker", "checker/contract", nil, []string{"checker", "checker/contract", "checker/liveness", "checker/report"}},                                                                        // it describes how to run a specification, but runs none
 	{"impl/core", "traces/event", "traces/event/event.go", nil, nil},
 }
 
