@@ -18,6 +18,9 @@ import (
 // TestOracleObjects shows that the oracle of the search by rounds finds bugs, and accepts the specification.
 func TestOracleObjects(t *testing.T) {
 	testlevel.Require(t, testlevel.Merge)
+	if testing.Short() {
+		t.Skip("searches many states")
+	}
 	for name, wanted := range map[string]string{"": "", "KAFKA-12619": "CommittedStable", "KAFKA-10533": "CommittedStable"} {
 		mutation, _ := models.MutationNamed(name)
 		objection, err := oracle(kraft.Variant{Mutation: mutation}, "none")
@@ -30,6 +33,9 @@ func TestOracleObjects(t *testing.T) {
 // TestRoundsPassNoUnsafeVariant drops each guard of election and commit, and applies each mutation of theirs. A merge takes a sample.
 func TestRoundsPassNoUnsafeVariant(t *testing.T) {
 	testlevel.Require(t, testlevel.Merge)
+	if testing.Short() {
+		t.Skip("searches many states")
+	}
 	every := testlevel.Pick(0, 40, 1)
 	for i, named := range variantsOfElectionAndCommit() {
 		if i%every != 0 {

@@ -169,6 +169,9 @@ var switchOn func(edit int)
 // TestEdits builds these tests again with all edits in the source, and runs itself there.
 func TestEdits(t *testing.T) {
 	testlevel.Require(t, testlevel.Merge)
+	if testing.Short() {
+		t.Skip("builds the tests again")
+	}
 	if switchOn != nil {
 		for i, e := range edits {
 			t.Run(e.name, func(t *testing.T) {

@@ -103,6 +103,9 @@ func TestCounterexampleIsABehaviourOfTheModel(t *testing.T) {
 
 // TestUnsafeRules has the unsafe variants that hold if the audit lacks some condition. edits_test.go has further ones.
 func TestUnsafeRules(t *testing.T) {
+	if testing.Short() {
+		t.Skip("searches many states")
+	}
 	for _, c := range []struct {
 		name     string
 		variant  kraft.Variant

@@ -85,6 +85,9 @@ func TestOnlyPlainFilesAreRead(t *testing.T) {
 }
 
 func TestMisusesOfEpochs(t *testing.T) {
+	if testing.Short() {
+		t.Skip("reads the source for each case")
+	}
 	const anywhere = "in the code that it calls"
 	for _, c := range []struct{ condition, declarations, misuse string }{
 		{"return r.Election.Epoch == 7", "", "uses the epoch 7"},
