@@ -88,6 +88,9 @@ func TestRememberedGoal(t *testing.T) {
 	r, err := search(contract.FromProcesses)
 	require.NoError(t, err)
 	assert.Len(t, r.Witness, 20)
-	_, err = search(contract.FromGhost)
+	// The race detector makes a sync.Pool drop every fourth cache. A search that loses it at the goal has no wrong answer to refuse.
+	for try := 0; try < 20 && err == nil; try++ {
+		_, err = search(contract.FromGhost)
+	}
 	assert.ErrorContains(t, err, "Info.Sources does not give")
 }
