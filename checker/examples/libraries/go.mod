@@ -1,6 +1,6 @@
 module github.com/quorate/quorate/checker/examples/libraries
 
-go 1.26.0
+go 1.27.0
 
 replace github.com/quorate/quorate => ../../..
 
@@ -11,15 +11,15 @@ require (
 	github.com/jackc/puddle v1.1.3
 	github.com/panjf2000/ants/v2 v2.12.1
 	github.com/quorate/quorate v0.0.0
-	golang.org/x/sync v0.24.0
+	golang.org/x/sync v0.25.0
 )
 
 require (
 	github.com/anishathalye/porcupine v1.3.1 // indirect
-	github.com/expr-lang/expr v1.17.8 // indirect
-	github.com/tidwall/gjson v1.21.3 // indirect
-	github.com/tidwall/match v1.2.0 // indirect
-	github.com/tidwall/pretty v1.3.1 // indirect
-	golang.org/x/text v0.43.0 // indirect
-	gonum.org/v1/gonum v0.17.0 // indirect
+	github.com/expr-lang/expr v1.18.2 // indirect
+	github.com/tidwall/gjson v1.22.4 // indirect
+	github.com/tidwall/match v1.2.3 // indirect
+	github.com/tidwall/pretty v1.3.2 // indirect
+	golang.org/x/text v0.45.0 // indirect
+	gonum.org/v1/gonum v0.18.0 // indirect
 )
