@@ -235,8 +235,7 @@ func inJSON(err error) error {
 	case reflect.Bool:
 		want = "true or false"
 	}
-	// Go 1.26 names the embedded struct in the path, and Go 1.27 the index of each element.
-	path := strings.Split(strings.TrimPrefix(wrong.Field, "Run."), ".")
+	path := strings.Split(wrong.Field, ".") // it has the index of each element
 	isIndex := func(name string) bool { return strings.Trim(name, "0123456789") == "" }
 	field := strings.Join(slices.DeleteFunc(path, isIndex), ".")
 	if field == "" {

@@ -16,18 +16,13 @@ jobs:
       fail-fast: false
       matrix:
         step: [lint, api, systems, check, test, test-merge, wrappers, prove, covered, reach, race, distributed, trace, chaos, simulate, exact, defects, kafka, printed, interop, deep-sample, clients, installed]
-        go: ["1.26"]
-        include:
-          - {step: check, go: "1.27"}
-          - {step: test, go: "1.27"}
-          - {step: test-merge, go: "1.27"}
     steps:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0 # some tests build earlier releases
       - uses: actions/setup-go@v5
         with:
-          go-version: ${{ matrix.go }}
+          go-version: "1.27"
           check-latest: true
       - if: matrix.step == 'installed'
         uses: goreleaser/goreleaser-action@v6
@@ -43,7 +38,7 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-go@v5
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           check-latest: true
       - uses: mamba-org/setup-micromamba@v2
       - run: sudo env "PATH=$PATH" .ci/run pods

@@ -21,7 +21,7 @@ jobs:
           fetch-depth: 0 # the upgrade builds the latest release
       - uses: actions/setup-go@v5
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           check-latest: true
       - run: sudo apt-get update -q && sudo apt-get install -qy cvc5 z3 xfsprogs
       - run: sudo -E env "PATH=$PATH" make -k ${{ matrix.part }} # root mounts loop devices
@@ -34,7 +34,7 @@ jobs:
           fetch-depth: 0 # the tests begin with a released chart
       - uses: actions/setup-go@v5
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           check-latest: true
       - uses: mamba-org/setup-micromamba@v2
       - run: curl -fsSL https://archive.apache.org/dist/kafka/4.4.0/kafka_2.13-4.4.0.tgz | sudo tar -xz -C /opt

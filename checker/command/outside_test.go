@@ -39,8 +39,8 @@ func TestOutside(t *testing.T) {
 
 	dir := t.TempDir()
 	for name, text := range map[string]string{
-		"go.mod":  "module example.org/jugs\n\ngo 1.26\n",
-		"go.work": "go 1.26.0\n\nuse (\n.\n" + strconv.Quote(root) + "\n)\n", // so packages are built once for all tests
+		"go.mod":  "module example.org/jugs\n\ngo 1.27\n",
+		"go.work": "go 1.27.0\n\nuse (\n.\n" + strconv.Quote(root) + "\n)\n", // so packages are built once for all tests
 		"main.go": program + main,
 	} {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o666))

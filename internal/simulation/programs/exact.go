@@ -125,7 +125,7 @@ func writeOverlay(version, source, dir string) (string, error) {
 	files := overlay.Files{"runtime/simulation.go": runtimeAddition}
 	for _, e := range runtimeEdits {
 		if err := files.Replace(source, e.file, e.old, e.new); err != nil {
-			return "", fmt.Errorf("-exact is written for the runtime of Go 1.26, and does not fit %s: "+
+			return "", fmt.Errorf("-exact is written for the runtime of Go 1.27, and does not fit %s: "+
 				"use that version, or omit -exact: %w", version, err)
 		}
 	}
