@@ -18,7 +18,7 @@ and network, and validate every step against the specification. No socket is ope
 
 A BUILD is a release such as 4.1.0, or latest, which Maven downloads; or a directory with a Kafka
 distribution, jars, classes or a built source tree. Join several as in a class path to put
-patched classes first: out/classes:4.1.0. A JDK, 17 or later, is needed.`,
+patched classes first: out/classes:4.1.0. A JDK, 25 or later, is needed.`,
 	}
 	cmd.AddCommand(newKafkaTest(), newKafkaPlay(), newKafkaBugs(), newKafkaSteer(), newKafkaCheck())
 	return cmd

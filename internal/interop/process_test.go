@@ -30,8 +30,12 @@ func stop(t *testing.T, p *launch.Process) {
 	require.NoError(t, p.WaitWithin(waitTimeout))
 }
 
-// javaFlags reduce the JVM's memory use and startup time.
-var javaFlags = []string{"-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"}
+// javaFlags reduce the JVM's memory use and startup time, and keep its warnings about Kafka's libraries out of the
+// tools' output.
+var javaFlags = []string{
+	"-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
+	"--sun-misc-unsafe-memory-access=allow", "--enable-native-access=ALL-UNNAMED",
+}
 
 // javaCommand returns a command that runs a Kafka class and logs to a file.
 func javaCommand(ctx context.Context, t *testing.T, log, class string, args ...string) *exec.Cmd {

@@ -253,7 +253,7 @@ func (b *build) javac(ctx context.Context, files map[string]string, classes stri
 	defer os.RemoveAll(tmp)
 	// Kafka's jars cause warnings about their manifests and annotations, which are not the host's.
 	args := []string{
-		"-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC", "--release", "17", "-proc:none", "-Werror", "-Xlint:all,-path,-classfile",
+		"-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC", "--release", "25", "-proc:none", "-Werror", "-Xlint:all,-path,-classfile",
 		"-sourcepath", ".", "-d", ".", "-cp", strings.Join(b.classPath, string(os.PathListSeparator)),
 	}
 	for name, text := range files {

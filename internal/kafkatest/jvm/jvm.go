@@ -56,6 +56,8 @@ func (p *Program) Start(ctx context.Context, options ...string) (*JVM, error) {
 	}
 	// The host fixes the iteration order of immutable sets. Code that was compiled earlier would keep the random one.
 	args = append(args, "-XX:CompileCommand=quiet", "-XX:CompileCommand=CompileThresholdScaling,java.util.ImmutableCollections*::*,200.0")
+	// The host and Kafka unmap files through Unsafe, and compression loads native code. Both would print warnings.
+	args = append(args, "--sun-misc-unsafe-memory-access=allow", "--enable-native-access=ALL-UNNAMED")
 	// Disk.java reads the paths of open files. The host's agent comes last, so that it sees the changes of the others.
 	args = append(args, "--add-opens=java.base/sun.nio.ch=ALL-UNNAMED", "--add-opens=java.base/java.io=ALL-UNNAMED")
 	args = append(append(args, options...), "-javaagent:"+filepath.Join(p.classPath[0], agentJar))

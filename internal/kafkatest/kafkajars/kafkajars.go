@@ -45,7 +45,7 @@ func Cache() (string, error) {
 	return filepath.Join(base, "quorate", "interop"), nil
 }
 
-// Tool returns the path of java or javac, from JAVA_HOME or PATH. It must be of Java 17 or later.
+// Tool returns the path of java or javac, from JAVA_HOME or PATH. It must be of Java 25 or later.
 func Tool(name string) (string, error) {
 	path, _, err := ToolVersion(name)
 	return path, err
@@ -54,10 +54,10 @@ func Tool(name string) (string, error) {
 // ToolVersion is like Tool, and also returns the version.
 func ToolVersion(name string) (path, version string, err error) {
 	path = name
-	missing := name + " was not found: install a JDK, 17 or later, or set JAVA_HOME"
+	missing := name + " was not found: install a JDK, 25 or later, or set JAVA_HOME"
 	if home := os.Getenv("JAVA_HOME"); home != "" {
 		path = filepath.Join(home, "bin", name)
-		missing = fmt.Sprintf("JAVA_HOME is %q, which has no bin/%s: point it to a JDK, 17 or later, or unset it", home, name)
+		missing = fmt.Sprintf("JAVA_HOME is %q, which has no bin/%s: point it to a JDK, 25 or later, or unset it", home, name)
 	}
 	if path, err = exec.LookPath(path); err != nil {
 		return "", "", &MissingError{missing}
@@ -67,8 +67,8 @@ func ToolVersion(name string) (path, version string, err error) {
 	if err != nil || m == nil {
 		return "", "", &MissingError{fmt.Sprintf("%s -version: %v %q", path, err, out)}
 	}
-	if major, _ := strconv.Atoi(m[2]); major < 17 {
-		return "", "", &MissingError{fmt.Sprintf("Kafka 4 needs Java 17, and %s is %s", path, m[1])}
+	if major, _ := strconv.Atoi(m[2]); major < 25 {
+		return "", "", &MissingError{fmt.Sprintf("%s is of Java %s: install a JDK, 25 or later, or set JAVA_HOME", path, m[1])}
 	}
 	return path, m[1], nil
 }
@@ -218,7 +218,7 @@ func (r *Release) fetch(ctx context.Context, cache string) error {
 			return err
 		}
 		// -C: a download whose checksum is not that of the repository fails.
-		cmd := exec.CommandContext(ctx, mvn, "-B", "-q", "-C", "-f", file, "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies",
+		cmd := exec.CommandContext(ctx, mvn, "-B", "-q", "-C", "-f", file, "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies",
 			"-DincludeScope=runtime", "-DoutputDirectory="+filepath.Join(tmp, to))
 		out, err := cmd.CombinedOutput()
 		if ctx.Err() != nil {

@@ -2,6 +2,7 @@ package kafkajars
 
 import (
 	"context"
+	"crypto/sha256"
 	"fmt"
 	"path/filepath"
 	"strings"
@@ -25,15 +26,16 @@ var testJars = []string{
 	"kafka-group-coordinator:test-fixtures", "kafka-streams:", "kafka-test-common-internal-api:", "kafka-test-common-runtime:",
 }
 
-// testLibraries lists what the tests need. Kafka's published projects do not declare it.
+// testLibraries lists what the tests need. Kafka's published projects do not declare it. JUnit and the
+// directory server stay at the versions that Kafka's tests were compiled against.
 var testLibraries = []struct{ group, name, version string }{
 	{"org.junit.jupiter", "junit-jupiter", "5.13.1"},
 	{"org.junit.platform", "junit-platform-launcher", "1.13.1"},
 	{"junit", "junit", "4.13.2"},
-	{"org.mockito", "mockito-junit-jupiter", "5.14.2"},
-	{"org.bouncycastle", "bcpkix-jdk18on", "1.80"},
+	{"org.mockito", "mockito-junit-jupiter", "5.25.0"},
+	{"org.bouncycastle", "bcpkix-jdk18on", "1.87"},
 	{"org.apache.directory.api", "api-ldap-codec-standalone", "1.0.0"},
-	{"org.javassist", "javassist", "3.30.2-GA"},
+	{"org.javassist", "javassist", "3.33.0-GA"},
 }
 
 // kerberosJars lists the parts of ApacheDS that the tests' Kerberos server needs.
@@ -43,7 +45,8 @@ var kerberosJars = []string{
 
 func (r *Release) dirIn(cache string) string {
 	if r.tests {
-		return filepath.Join(cache, r.Version+"-tests")
+		// Other versions of the libraries get another directory.
+		return filepath.Join(cache, fmt.Sprintf("%s-tests-%.4x", r.Version, sha256.Sum256([]byte(r.dependencies()))))
 	}
 	return filepath.Join(cache, r.Version)
 }

@@ -26,7 +26,7 @@ type tool struct {
 var (
 	python = tool{"python3", "requirements.txt", []string{"sh", "-c", "python3 -m venv venv && venv/bin/pip install -q -r requirements.txt"}}
 	node   = tool{"node", "package.json", []string{"npm", "install", "--ignore-scripts", "--no-audit", "--no-fund"}}
-	java   = tool{"java", "pom.xml", []string{"mvn", "-B", "-q", "-C", "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies", "-DoutputDirectory=jars"}}
+	java   = tool{"java", "pom.xml", []string{"mvn", "-B", "-q", "-C", "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies", "-DoutputDirectory=jars"}}
 )
 
 // dir returns the directory of a tool's packages, which are installed once in the user's cache. It skips the test
