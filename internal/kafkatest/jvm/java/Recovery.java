@@ -96,7 +96,7 @@ final class Recovery {
   /** Returns the innermost frames of Kafka's code, each of which begins a new line. */
   static String kafkaFrames(Throwable e) {
     return Stream.of(e.getStackTrace())
-        .filter(frame -> frame.getClassName().contains("kafka.") && !frame.getMethodName().startsWith("quorate$"))
+        .filter(frame -> frame.getClassName().contains("kafka."))
         .limit(SHOWN_FRAMES)
         .map(frame -> "\n  at " + frame)
         .collect(Collectors.joining());
