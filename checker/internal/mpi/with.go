@@ -3,32 +3,33 @@
 package mpi
 
 /*
+#cgo CFLAGS: -std=gnu23
 #include <mpi.h>
 #include <time.h>
 
 static MPI_Comm ending;
 
-static int start(int *rank, int *size) {
-	int provided, rc = MPI_Init_thread(NULL, NULL, MPI_THREAD_SERIALIZED, &provided);
-	if (rc != MPI_SUCCESS || provided < MPI_THREAD_SERIALIZED) return 0;
+static bool start(int *rank, int *size) {
+	int provided, rc = MPI_Init_thread(nullptr, nullptr, MPI_THREAD_SERIALIZED, &provided);
+	if (rc != MPI_SUCCESS || provided < MPI_THREAD_SERIALIZED) return false;
 	MPI_Comm_rank(MPI_COMM_WORLD, rank);
 	MPI_Comm_size(MPI_COMM_WORLD, size);
 	MPI_Comm_dup(MPI_COMM_WORLD, &ending);
-	return 1;
+	return true;
 }
 
 // await polls a request, with pauses that double up to a limit. MPI's blocking calls spin, which
 // takes a core from ranks that are still working on the same machine.
-static int await(MPI_Request *request, int tests, long longest_pause, double seconds) {
+static bool await(MPI_Request *request, int tests, long longest_pause, double seconds) {
 	struct timespec pause = {0, 20000};
 	double began = MPI_Wtime();
 	for (;;) {
 		for (int i = 0, done; i < tests; i++) {
 			MPI_Test(request, &done, MPI_STATUS_IGNORE);
-			if (done) return 1;
+			if (done) return true;
 		}
-		if (seconds > 0 && MPI_Wtime() - began > seconds) return 0;
-		nanosleep(&pause, NULL);
+		if (seconds > 0 && MPI_Wtime() - began > seconds) return false;
+		nanosleep(&pause, nullptr);
 		if (pause.tv_nsec < longest_pause) pause.tv_nsec *= 2;
 	}
 }
@@ -46,7 +47,7 @@ static void exchange(void *send, int *send_sizes, int *send_at, void *receive, i
 	await(&request, 16, 300000, 0);
 }
 
-static int await_all(double seconds) {
+static bool await_all(double seconds) {
 	MPI_Request request;
 	MPI_Ibarrier(ending, &request);
 	return await(&request, 2, 1000000, seconds);
@@ -76,7 +77,7 @@ type world struct {
 func Start() (World, error) {
 	runtime.LockOSThread() // MPI must be finalized on the thread that initialized it
 	var rank, size C.int
-	if C.start(&rank, &size) == 0 {
+	if !C.start(&rank, &size) {
 		return nil, errors.New("MPI did not start with MPI_THREAD_SERIALIZED: use a library with thread support")
 	}
 	return &world{rank: rank, size: size}, nil
@@ -120,7 +121,7 @@ func (w *world) Exchange(send [][]byte) ([][]byte, error) {
 var errTooLarge = fmt.Errorf("a round exceeds MPI's limit of %d bytes: use fewer workers in each rank", math.MaxInt32)
 
 func (w *world) AwaitAll(limit time.Duration) bool {
-	return C.await_all(C.double(limit.Seconds())) != 0
+	return bool(C.await_all(C.double(limit.Seconds())))
 }
 func (w *world) Abort(code int) { C.abort_all(C.int(code)) }
 
