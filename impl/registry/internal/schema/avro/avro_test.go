@@ -68,7 +68,7 @@ func TestFlawed(t *testing.T) {
 	}
 }
 
-// The verdicts match those of Avro's Java library 1.12.0. "make clients" compares many more schemas.
+// The verdicts match those of Avro's Java library 1.12.2. "make clients" compares many more schemas.
 func TestAsJava(t *testing.T) {
 	record := func(attributes, fields string) string {
 		return `{"type":"record",` + attributes + `,"fields":[` + fields + `]}`
@@ -87,6 +87,7 @@ func TestAsJava(t *testing.T) {
 		field(`"type":"int","default":1.0`):        false,
 		field(`"type":["null","int"],"default":1`): true,
 		field(`"type":{"type":{"type":"int"}}`):    false,
+		field(`"type":["null",{"type":"A"}]`):      false,
 		record(`"name":"A"`, `{"name":"a","type":"F"},{"name":"b","type":{"type":"fixed","name":"F","size":1}}`): true,
 	} {
 		_, err := Language{}.Parse(text, nil)

@@ -182,6 +182,9 @@ func (p *parser) schema(v any, space string, to **node) {
 		case attributes[kind] != nil:
 			*to = p.define(v, kind, space)
 		default:
+			if !slices.Contains(primitives, kind) {
+				p.flawed("a schema object cannot refer to the type %q: write the name without the enclosing object", kind)
+			}
 			p.schema(kind, space, to)
 		}
 	default:
