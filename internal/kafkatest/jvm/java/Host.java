@@ -102,7 +102,7 @@ public final class Host {
         running = replica.pollUntilIdle();
         replica.checkCrashes();
       }
-    } catch (Replica.PowerFailure expected) {
+    } catch (Replica.PowerFailure _) {
       replica.interrupt();
     } catch (Releases.Unsupported e) {
       throw e;

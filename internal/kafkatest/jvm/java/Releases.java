@@ -158,7 +158,7 @@ final class Releases {
     for (String name : names) {
       try {
         return Class.forName(name);
-      } catch (ClassNotFoundException tryNext) {
+      } catch (ClassNotFoundException _) {
         continue;
       }
     }
