@@ -8,7 +8,6 @@ import (
 	"io"
 	"os"
 	"os/signal"
-	"strconv"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -160,7 +159,6 @@ Exit codes: 0 properties hold, 1 a property is violated, 2 usage, input or I/O e
 		cmd.AddCommand(p.More()...)
 	}
 	cmd.AddCommand(p.version())
-	cmd.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return flagError(err) })
 	return cmd
 }
 
@@ -197,23 +195,6 @@ func strict(cmd *cobra.Command) {
 			sub.Args = checkHelpTopic
 		}
 	}
-}
-
-// flagError rewrites a flag's parse error without strconv's wording.
-func flagError(err error) error {
-	var number *strconv.NumError
-	about, _, ok := strings.Cut(err.Error(), ": strconv.")
-	if !ok || !errors.As(err, &number) {
-		return err
-	}
-	want := map[string]string{
-		"ParseInt": "a whole number", "Atoi": "a whole number", "ParseUint": "a non-negative whole number",
-		"ParseFloat": "a number", "ParseBool": "true or false",
-	}[number.Func]
-	if errors.Is(number, strconv.ErrRange) {
-		want += " (the value is out of range)"
-	}
-	return fmt.Errorf("%s: want %s", about, want)
 }
 
 // checkHelpTopic rejects a request for help on an unknown command.

@@ -179,7 +179,7 @@ func (large) APIs() map[wire.API]wire.Versions {
 
 func (large) Handle(context.Context, kmsg.Request) kmsg.Response {
 	r := kmsg.NewPtrDescribeConfigsResponse()
-	r.Resources = []kmsg.DescribeConfigsResponseResource{{ErrorMessage: kmsg.StringPtr(strings.Repeat("x", dial.DirectBytes))}}
+	r.Resources = slices.Repeat([]kmsg.DescribeConfigsResponseResource{{ErrorMessage: new(strings.Repeat("x", 1<<10))}}, dial.DirectBytes>>10)
 	return r
 }
 

@@ -3,6 +3,7 @@ package ssl
 import (
 	"bytes"
 	"crypto"
+	"crypto/sha1"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -88,12 +89,17 @@ func loadJKS(b []byte, password, key string) (keystore.KeyStore, error) {
 	if err != nil {
 		return store, err
 	}
-	switch err := store.Load(bytes.NewReader(b), secret); {
+	unread := bytes.NewReader(b)
+	switch err := store.Load(unread, secret); {
 	case err == nil:
 	case !strings.Contains(err.Error(), "invalid digest"):
 		return store, fmt.Errorf("the JKS file is damaged: %w", err)
 	case password != "":
 		return store, wrongPassword(key)
+	default: // the library loads nothing without the right digest, so this is that of an empty password
+		content := b[:len(b)-unread.Len()-sha1.Size]
+		digest := sha1.Sum(slices.Concat([]byte("Mighty Aphrodite"), content))
+		return store, store.Load(bytes.NewReader(slices.Concat(content, digest[:])), nil)
 	}
 	return store, nil
 }

@@ -52,7 +52,7 @@ func (c *Codec) AppendApiVersions(dst []byte, h Header, code core.ErrorCode) []b
 	}
 	dst, start := beginFrame(dst)
 	dst = appendResponseHeader(dst, h)
-	return endFrame(r.AppendTo(dst), start)
+	return endFrame(dst, r.AppendTo(dst), start)
 }
 
 // features fills in the features of a response of version 3 or later.
@@ -124,7 +124,7 @@ func (c *Codec) AppendApiVersionsRequestOf(dst []byte, h Header, sender Process)
 	h.API = ApiVersions
 	dst, start := beginFrame(dst)
 	dst = appendRequestHeader(dst, h)
-	return endFrame(r.AppendTo(dst), start)
+	return endFrame(dst, r.AppendTo(dst), start)
 }
 
 // Peer describes a node by its ApiVersions response.

@@ -87,7 +87,7 @@ func (c *Codec) AppendDescribeQuorum(dst []byte, req *Request, q *Quorum) []byte
 	}
 	dst, start := beginFrame(dst)
 	dst = appendResponseHeader(dst, req.Header)
-	return endFrame(r.AppendTo(dst), start)
+	return endFrame(dst, r.AppendTo(dst), start)
 }
 
 // quorumNodes describes the voters' endpoints. The codec's listener comes first, since the client is known to use it.
@@ -157,5 +157,5 @@ func (c *Codec) AppendDescribeControllers(dst []byte, req *Request, leader core.
 	}
 	dst, start := beginFrame(dst)
 	dst = appendResponseHeader(dst, req.Header)
-	return endFrame(r.AppendTo(dst), start)
+	return endFrame(dst, r.AppendTo(dst), start)
 }

@@ -30,12 +30,12 @@ func readExtra(body []byte, req *Request) error {
 	return r.ReadFrom(body)
 }
 
-// AppendBody appends the frame of the response to a request with a Body.
+// AppendBody appends the frame of the response to a request with a Body, or nothing if it has too long a string.
 func (c *Codec) AppendBody(dst []byte, h Header, r kmsg.Response) []byte {
 	r.SetVersion(h.Version)
 	dst, start := beginFrame(dst)
 	dst = appendResponseHeader(dst, h)
-	return endFrame(r.AppendTo(slices.Grow(dst, sizeHint(r))), start)
+	return endFrame(dst, r.AppendTo(slices.Grow(dst, sizeHint(r))), start)
 }
 
 // sizeHint estimates the size of a response that can be much larger than its request, and returns 0 for other
@@ -63,12 +63,12 @@ func sizeHint(r kmsg.Response) (size int) {
 	return size
 }
 
-// AppendBodyRequest appends the frame of a kmsg request, in the version set on the request.
+// AppendBodyRequest appends the frame of a kmsg request, in the version set on the request, or nothing if it has too long a string.
 func (c *Codec) AppendBodyRequest(dst []byte, h Header, q kmsg.Request) []byte {
 	h.API, h.Version = API(q.Key()), q.GetVersion()
 	dst, start := beginFrame(dst)
 	dst = appendRequestHeader(dst, h)
-	return endFrame(q.AppendTo(dst), start)
+	return endFrame(dst, q.AppendTo(dst), start)
 }
 
 // ReadBody reads the frame of the response to a kmsg request.

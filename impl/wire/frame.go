@@ -101,7 +101,12 @@ func beginFrame(dst []byte) ([]byte, int) {
 	return append(dst, 0, 0, 0, 0), len(dst)
 }
 
-func endFrame(dst []byte, start int) []byte {
-	binary.BigEndian.PutUint32(dst[start:], uint32(len(dst)-start-4))
-	return dst
+// endFrame takes the result of beginFrame, and that with the message appended. kmsg returns nil for a message with a string
+// that Kafka cannot read. endFrame then appends nothing.
+func endFrame(begun, whole []byte, start int) []byte {
+	if whole == nil {
+		return begun[:start]
+	}
+	binary.BigEndian.PutUint32(whole[start:], uint32(len(whole)-start-4))
+	return whole
 }

@@ -3,6 +3,7 @@ package wire
 import (
 	"errors"
 	"fmt"
+	"math"
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -19,6 +20,8 @@ const (
 	brokerFactor = 4
 	// maxText bounds the bytes of all strings, which decoding copies.
 	maxText = 8 << 20
+	// maxString is Kafka's limit, also in flexible versions. No response could repeat a longer string.
+	maxString = math.MaxInt16
 )
 
 // LimitError reports a request that was not decoded because it exceeds a limit.
@@ -81,6 +84,7 @@ func (s *scanner) scan(l *shape, depth int) {
 		s.skip(l.size)
 	case stringKind:
 		n := s.length(2)
+		s.count(new(int), n, maxString, "bytes in one string")
 		s.count(&s.text, n, maxText, "bytes in strings")
 		s.skip(n)
 	case bytesKind:

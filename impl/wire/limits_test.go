@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kbin"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -90,7 +91,7 @@ func TestOversizedContentIsNotDecoded(t *testing.T) {
 		"": assign(brokerFactor*maxElements - 2),
 		"the AssignReplicasToDirs request exceeds the limit of 1000000 array elements": assign(brokerFactor*maxElements - 1),
 		"the DeleteTopics request exceeds the limit of 50000 elements":                 &kmsg.DeleteTopicsRequest{Version: 1, TopicNames: make([]string, maxItems+1)},
-		"the DeleteTopics request exceeds the limit of 8388608 bytes in strings":       &kmsg.DeleteTopicsRequest{Version: 5, TopicNames: []string{string(make([]byte, maxText+1))}},
+		"the DeleteTopics request exceeds the limit of 8388608 bytes in strings":       &kmsg.DeleteTopicsRequest{Version: 5, TopicNames: slices.Repeat([]string{string(make([]byte, maxString))}, maxText/maxString+1)},
 		"the ElectLeaders request exceeds the limit of 250000 array elements":          &kmsg.ElectLeadersRequest{Topics: []kmsg.ElectLeadersRequestTopic{{Partitions: make([]int32, maxElements)}}},
 		"bytes of tagged fields": tagged,
 	} {
@@ -106,6 +107,19 @@ func TestOversizedContentIsNotDecoded(t *testing.T) {
 		require.ErrorAs(t, err, new(*LimitError))
 		require.Nil(t, req.Body)
 	}
+}
+
+// Kafka reads no longer string, and kmsg writes none.
+func TestLongString(t *testing.T) {
+	c, long := testCodec(), string(make([]byte, maxString+1))
+	h := Header{API: API(kmsg.DeleteTopics), Version: 5}
+	c.Extra = map[API]Versions{h.API: {Max: 5, OK: true}}
+	frame := kbin.AppendCompactString(kbin.AppendCompactArrayLen(appendRequestHeader(nil, h), 1), long)
+	require.ErrorContains(t, c.ReadRequest(append(frame, 0, 0, 0, 0, 0), new(Request)), "exceeds the limit of 32767 bytes in one string")
+
+	earlier := []byte("an earlier frame")
+	require.Equal(t, earlier, c.AppendBodyRequest(earlier, h, &kmsg.DeleteTopicsRequest{Version: 5, TopicNames: []string{long}}))
+	require.Equal(t, earlier, c.AppendBody(earlier, h, &kmsg.DeleteTopicsResponse{Topics: []kmsg.DeleteTopicsResponseTopic{{Topic: &long}}}))
 }
 
 // kmsg allocates an array before it finds that the elements are missing.

@@ -33,7 +33,7 @@ type Request struct {
 }
 
 // AppendRequest appends the frame of a request. The version in the header must be one of Supported. The
-// error is UnsupportedVersion if that version cannot express a pre-vote.
+// error is UnsupportedVersion if that version cannot express a pre-vote, and InvalidRequest if a string is too long.
 func (c *Codec) AppendRequest(dst []byte, h Header, m *core.Message) ([]byte, core.ErrorCode) {
 	h.API = apis[m.Kind]
 	if m.Kind == core.Vote && m.PreVote && h.Version < 2 {
@@ -41,8 +41,10 @@ func (c *Codec) AppendRequest(dst []byte, h Header, m *core.Message) ([]byte, co
 	}
 	dst, start := beginFrame(dst)
 	dst = tagFetch(appendRequestHeader(dst, h), m)
-	dst = c.appendRequestBody(dst, h.Version, m)
-	return endFrame(dst, start), core.None
+	if dst = endFrame(dst, c.appendRequestBody(dst, h.Version, m), start); len(dst) == start {
+		return dst, core.InvalidRequest
+	}
+	return dst, core.None
 }
 
 func (c *Codec) appendVoteRequest(dst []byte, version int16, m *core.Message) []byte {

@@ -9,8 +9,7 @@ import (
 func (c *Codec) AppendResponse(dst []byte, h Header, m *core.Message) []byte {
 	dst, start := beginFrame(dst)
 	dst = appendResponseHeader(dst, h)
-	dst = c.appendResponseBody(dst, h, m)
-	return endFrame(dst, start)
+	return endFrame(dst, c.appendResponseBody(dst, h, m), start)
 }
 
 // namedLeader returns the leader endpoint to include in a response, if any.

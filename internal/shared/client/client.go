@@ -139,7 +139,11 @@ func (c *Conn) Ask(q kmsg.Request) (kmsg.Response, error) {
 
 func (c *Conn) exchange(q kmsg.Request) (r kmsg.Response, frame []byte, err error) {
 	c.header.Correlation++
-	if _, err = c.Write(c.codec.AppendBodyRequest(nil, c.header, q)); err == nil {
+	request := c.codec.AppendBodyRequest(nil, c.header, q)
+	if len(request) == 0 {
+		return nil, nil, errors.New("a text in the request is longer than 32,767 bytes")
+	}
+	if _, err = c.Write(request); err == nil {
 		frame, err = wire.ReadFrame(c, wire.MaxResponse, nil)
 	}
 	if err == nil {

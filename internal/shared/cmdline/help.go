@@ -49,11 +49,28 @@ func List(cmd *cobra.Command, title string, names ...string) {
 func ShowGroups(root *cobra.Command) {
 	root.SetUsageTemplate(strings.NewReplacer(
 		"\nFlags:\n{{.LocalFlags.FlagUsages ", "{{flagGroups .LocalFlags ",
-		".FlagUsages ", fmt.Sprintf(".FlagUsagesWrapped %d ", Width),
+		".InheritedFlags.FlagUsages ", "flagUsages .InheritedFlags ",
 	).Replace(root.UsageTemplate()))
 }
 
-func init() { cobra.AddTemplateFunc("flagGroups", flagGroups) }
+func init() {
+	cobra.AddTemplateFunc("flagGroups", flagGroups)
+	cobra.AddTemplateFunc("flagUsages", flagUsages)
+}
+
+// flagUsages formats flags. pflag would append [=true|false] to each switch, which pushes all texts to the right.
+func flagUsages(flags *pflag.FlagSet) string {
+	shown := pflag.NewFlagSet("", pflag.ContinueOnError)
+	shown.SortFlags = false
+	flags.VisitAll(func(f *pflag.Flag) {
+		plain := *f
+		if f.Value.Type() == "bool" {
+			plain.Value = struct{ pflag.Value }{f.Value} // it lacks IsBoolFlag
+		}
+		shown.AddFlag(&plain)
+	})
+	return shown.FlagUsagesWrapped(Width)
+}
 
 // flagGroups formats flags. Each group comes at the place of its first flag.
 func flagGroups(flags *pflag.FlagSet) string {
@@ -82,7 +99,7 @@ func flagGroups(flags *pflag.FlagSet) string {
 	}
 	var b strings.Builder
 	for _, title := range titles {
-		fmt.Fprintf(&b, "\n%s:\n%s", title, groups[title].FlagUsagesWrapped(Width))
+		fmt.Fprintf(&b, "\n%s:\n%s", title, flagUsages(groups[title]))
 	}
 	return b.String()
 }
