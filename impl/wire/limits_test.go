@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-	"github.com/twmb/franz-go/pkg/kbin"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -114,7 +113,7 @@ func TestLongString(t *testing.T) {
 	c, long := testCodec(), string(make([]byte, maxString+1))
 	h := Header{API: API(kmsg.DeleteTopics), Version: 5}
 	c.Extra = map[API]Versions{h.API: {Max: 5, OK: true}}
-	frame := kbin.AppendCompactString(kbin.AppendCompactArrayLen(appendRequestHeader(nil, h), 1), long)
+	frame := append(binary.AppendUvarint(append(appendRequestHeader(nil, h), 2), uint64(len(long)+1)), long...) // one topic
 	require.ErrorContains(t, c.ReadRequest(append(frame, 0, 0, 0, 0, 0), new(Request)), "exceeds the limit of 32767 bytes in one string")
 
 	earlier := []byte("an earlier frame")

@@ -176,6 +176,8 @@ func epochCondition(r *kraft.Replica, m *kraft.Msg, step *step) string {
 	switch {
 	case isUntested(step):
 		return "is offered, although its source is not tested"
+	case next.ID != r.ID:
+		return "changes the id of its replica"
 	case after < before:
 		return "returns to an earlier epoch"
 	case next.Stored.Epoch != after:

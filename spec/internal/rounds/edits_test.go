@@ -137,6 +137,16 @@ var edits = []edit{
 		code:    "if EDIT && r.Role == Prospective && r.Granted.Len() == 2 && e > r.Election.Epoch && r.Election.Epoch > 0 { r.Losses = 1 }",
 		verdict: "refused: what a replica keeps for later epochs depends on pre-votes",
 	},
+	{
+		name: "a deposed leader looks at its own records", file: "transition.go", at: inUnattached,
+		code:    "if EDIT && r.Role == Leader && r.Log.LastRun() == c.ownRun(r, LeaderChange, 1) { c.resetTimer() }",
+		verdict: "refused: a replica that is Leader makes records",
+	},
+	{
+		name: "a follower sends a message that is never lost", file: "election.go", at: "	out.send(respond(r, m, NoErrorCode))\n	return true\n}\n\n// HandleBegin",
+		code:    "if EDIT { out.send(Msg{Kind: queued, Src: r.ID, Dst: m.Src, Epoch: r.Election.Epoch}); return true }",
+		verdict: " cannot be lost",
+	},
 
 	// These are harmless.
 	{

@@ -69,8 +69,11 @@ func (t *omittedTests) stepsInEpochZero(c *call, replicas []kraft.Replica, messa
 
 // testReplica tests what the search assumes of a replica without taking a step.
 func (t *omittedTests) testReplica(r *kraft.Replica, renamings []contract.Perm) {
+	t.hasMadeRecords = false
 	rest, used := t.Rest(r)
 	switch {
+	case t.hasMadeRecords || rest.ID != r.ID:
+		t.refuse(0, "a replica that is %s makes records or changes its id when it hears of a later epoch", r.Role)
 	case rest.Log != r.Log || rest.Disk != r.Disk || rest.HighWatermark != r.HighWatermark || rest.LogStart != r.LogStart ||
 		rest.Snapshots != r.Snapshots || rest.Voters != r.Voters:
 		t.refuse(0, "a replica that is %s changes its log, its snapshots or its high watermark when it hears of a later epoch", r.Role)
@@ -116,7 +119,7 @@ func (a *audit) testInitial(replicas []kraft.Replica, network []kraft.Msg) {
 			return leader.Role == kraft.Leader && leader.ID == e.Leader && leader.Election.Leader == e.Leader && leader.Election.Epoch == 1
 		})
 		hasOwnWriter := true
-		replicaFields.eachRun(&r, func(run *kraft.Run) { hasOwnWriter = hasOwnWriter && run.Origin == e.Leader })
+		replicaFields.eachRun(&r, func(run *kraft.Run) { hasOwnWriter = hasOwnWriter && run.Epoch == 1 && run.Origin == e.Leader })
 		if e.Epoch < 0 || e.Epoch > 1 || r.Stored != e || e.Leader != kraft.Nobody && (e.Epoch == 0 || !isLed) || !hasOwnWriter || len(network) > 0 {
 			a.refuse(0, "the initial state is neither before the first election, nor right after it")
 		}

@@ -149,7 +149,7 @@ func (f *fields[T]) bytesOf(v *T, n number) (bytes [8]byte) {
 // eachRun visits the runs of records in a value.
 func (f *fields[T]) eachRun(v *T, visit func(*kraft.Run)) {
 	for _, at := range f.runs {
-		if run := fieldAt[kraft.Run](v, at); run.Epoch != 0 {
+		if run := fieldAt[kraft.Run](v, at); run.Epoch != 0 || run.Origin != kraft.Nobody {
 			visit(run)
 		}
 	}

@@ -105,6 +105,8 @@ func (p *program) misuseOfSelection(e *ast.SelectorExpr, parents []ast.Node) str
 		}
 	case field == p.field("Run", "Epoch") && isWritten(e, parents):
 		return "changes the epoch of a record"
+	case p.is(pointee(selection.Recv()), "Ctx") && field != p.field("Ctx", "Timer") && isWritten(e, parents):
+		return "changes the constants or the rules"
 	case holdsCode(field.Type()) && !p.isRulesOrEntry(pointee(selection.Recv())) && field != p.field("Ctx", "Rules"):
 		return "takes a function from a field that is no rule"
 	}
@@ -114,14 +116,17 @@ func (p *program) misuseOfSelection(e *ast.SelectorExpr, parents []ast.Node) str
 // misuseInTable refuses a call that builds an entry of a table, whose functions could then share a variable with other code.
 func (p *program) misuseInTable(parents []ast.Node) string {
 	variable, ok := parents[0].(*ast.ValueSpec)
-	isInFunction := slices.ContainsFunc(parents, func(n ast.Node) bool {
-		_, ok := n.(*ast.FuncLit)
-		return ok
-	})
-	if ok && !isInFunction && slices.ContainsFunc(variable.Names, func(name *ast.Ident) bool { return slices.Contains(tables, name.Name) }) {
+	if ok && !isInFunction(parents) && slices.ContainsFunc(variable.Names, func(name *ast.Ident) bool { return slices.Contains(tables, name.Name) }) {
 		return "calls a function to build a table"
 	}
 	return ""
+}
+
+func isInFunction(parents []ast.Node) bool {
+	return slices.ContainsFunc(parents, func(n ast.Node) bool {
+		_, ok := n.(*ast.FuncLit)
+		return ok
+	})
 }
 
 func (p *program) misuseInCall(call *ast.CallExpr) string {
@@ -165,7 +170,10 @@ func (p *program) misuseInLiteral(e *ast.CompositeLit) string {
 		if !hasKey && p.isOneOf("Args", "Log", "Model", "Run")(t) {
 			return "sets fields without naming them"
 		}
-		if p.is(t, "Run") && types.ExprString(keyed.Key) == "Epoch" {
+		if !hasKey {
+			continue
+		}
+		if key, ok := keyed.Key.(*ast.Ident); ok && p.info.Uses[key] == p.field("Run", "Epoch") { // t may also embed a Run
 			return "makes a record without ownRun"
 		}
 	}

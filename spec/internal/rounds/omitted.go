@@ -94,6 +94,10 @@ func (t *omittedTests) addMessage(original *kraft.Msg, from origin) {
 	t.messages[m.Dst.Index()] = append(t.messages[m.Dst.Index()], &messageTests{message: m})
 	var fates contract.Fates[kraft.Msg]
 	t.model.Network(&m.Msg, &fates)
+	canBeLost := slices.ContainsFunc(fates.List, func(fate contract.Fate[kraft.Msg]) bool { return fate.N == 0 })
+	if !canBeLost && (m.Src != m.Dst || m.Late) { // only a later epoch might free its connection
+		t.refuse(0, "a %s cannot be lost", nameOf(&m.Msg))
+	}
 	for _, fate := range fates.List {
 		for i := range fate.N {
 			t.addMessage(&fate.Becomes[i], from)
@@ -285,9 +289,6 @@ func (t *omittedTests) testPair(r *receiver, m *kraft.Msg, from origin) {
 	}
 	t.hasMadeRecords = false
 	steps := t.stepsOf(r.Replica, m, &t.real)
-	if t.hasMadeRecords { // it could compare them with those whose writer these tests forget
-		t.refuse(classOf(m), "%s makes records for a message that the search leaves out", kraft.HandlerOf(m))
-	}
 	for i := range steps {
 		real := &steps[i]
 		t.testStep(r.Replica, m, real)
@@ -306,6 +307,9 @@ func (t *omittedTests) testPair(r *receiver, m *kraft.Msg, from origin) {
 		default:
 			t.addResponse(m, real, replaced)
 		}
+	}
+	if t.hasMadeRecords { // the step, or a rumour in its place, could compare them with those whose writer these tests forget
+		t.refuse(classOf(m), "%s makes records for a message that the search leaves out", kraft.HandlerOf(m))
 	}
 }
 

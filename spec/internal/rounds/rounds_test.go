@@ -221,6 +221,10 @@ func TestInitialStateHasAtMostOneRound(t *testing.T) {
 		a.testInitial([]kraft.Replica{follower}, nil)
 		assert.Contains(t, a.failure, "the initial state is neither", e)
 	}
+	written, a := kraft.NewReplica(kraft.ReplicaA, 0), newRound(short(t, nil), kraft.Variant{}, form{}).audit
+	written.Log.Append(kraft.Run{Count: 1, Origin: kraft.ReplicaA})
+	a.testInitial([]kraft.Replica{written}, nil)
+	assert.Contains(t, a.failure, "the initial state is neither")
 }
 
 func TestPassNeedsEverySortedGuarantee(t *testing.T) {
@@ -252,6 +256,8 @@ func TestValuesThatTheSearchReservesAreRefused(t *testing.T) {
 	sends := step{Next: r, SendN: 1}
 	sends.Sends[0].Src = r.ID
 	assert.Equal(t, "sends a message without a kind", epochCondition(&r, nil, &sends))
+	sends.Next.ID = kraft.ReplicaB
+	assert.Equal(t, "changes the id of its replica", epochCondition(&r, nil, &sends))
 
 	s, h := newRound(short(t, nil), kraft.Variant{}, form{}), history{}
 	h.Starts.Add(kraft.EpochStart{Epoch: now, Offset: -256})

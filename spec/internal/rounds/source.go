@@ -223,7 +223,11 @@ func (p *program) test(u use) (misuse string) {
 			return true // only its arguments count, since the search ends there
 		}
 		if name, ok := n.(*ast.Ident); ok {
-			p.reachFrom(u, name)
+			from := u
+			if slices.Contains(tables, u.name) && isInFunction(parents) {
+				from.name = "" // a table may list an unused function, but not call it
+			}
+			p.reachFrom(from, name)
 		}
 		if !u.isTrusted {
 			refuse(n.Pos(), p.misuseIn(n, parents))

@@ -59,6 +59,8 @@ func TestTrustedCodeIsPinned(t *testing.T) {
 func TestTablesAreLiterals(t *testing.T) {
 	built := edited(t, "{params: losses},", "func() offer { return offer{params: losses} }(),")
 	assert.Contains(t, firstMisuse(built), "calls a function to build a table")
+	calling := edited(t, "{params: losses},", "{params: func(m *Model, r *Replica, yield func(Args)) { skips(m, r, yield) }},")
+	assert.Regexp(t, "^skips ", firstMisuse(calling))
 }
 
 func TestAliasOfEpochIsRefused(t *testing.T) {
@@ -124,7 +126,7 @@ func TestMisusesOfEpochs(t *testing.T) {
 		{"own := *c; return own.nextEpoch(r) == r.Stored.Epoch", "", "makes a context of its own"},
 		{"return []*Ctx{{}}[0].nextEpoch(r) == r.Stored.Epoch", "", "makes a context of its own"},
 		{"return fresh(c).nextEpoch(r) == r.Stored.Epoch", "func fresh[T any](*T) *T { return new(T) }", "uses fresh"},
-		{"c.onMake = nil; return true", "", "takes a function from a field"},
+		{"return c.onMake == nil", "", "takes a function from a field"},
 		{"run := r.Log.At(0); return run.sameRecords(Run{Origin: r.ID})", "", "reads or sets who wrote a record"},
 		{"run := r.Log.At(0); return run == Run{Count: 1, Epoch: run.Epoch}", "", "makes a record without ownRun"},
 		{"run := c.ownRun(r, Data, 1); run.Epoch = r.Log.LastEpoch(); return run == r.Log.At(0)", "", "changes the epoch of a record"},
@@ -146,6 +148,9 @@ func TestMisusesOfEpochs(t *testing.T) {
 		{"return len(boxes{{r}}) > 0", "type box struct{ v any }\ntype boxes []*box", "makes a value of a type"},
 		{"return r.Election.Epoch == seven", "const seven = Epoch(len([...]bool{math.Seven: true}) - 1)", "names an epoch by a constant"},
 		{"return true", "var _ = iter.Map{func() string { offers[0].params = nil; return `` }(): nil}", "(uses|makes) "},
+		{"return wrapped{Epoch: r.Log.LastEpoch()}.Run == r.Log.At(0)", "type wrapped struct{ Run }", "makes a record without ownRun"},
+		{"return r.is(r.Election.Epoch)", "func (*Replica) is[T ~int32](x T) bool { return x == 7 }", "uses r.is"},
+		{"c.Voters = SetOf(r.ID); return true", "", "changes the constants"},
 		{"return opaque(r)", "func opaque(*Replica) bool", "is generic, or has no body"},
 
 		{"return max(r.Election.Epoch, r.Log.LastEpoch()) >= r.Stored.Epoch && r.Stored.Epoch != 0", "", ""},
