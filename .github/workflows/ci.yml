@@ -8,7 +8,7 @@ permissions:
   contents: read
 jobs:
   step:
-    name: ${{ matrix.step }}, Go ${{ matrix.go }}
+    name: ${{ matrix.step }}
     # MPICH's package in Ubuntu 24.04 is reported to be broken.
     runs-on: ${{ matrix.step == 'distributed' && 'ubuntu-22.04' || 'ubuntu-latest' }}
     timeout-minutes: 45
@@ -24,6 +24,11 @@ jobs:
         with:
           go-version: "1.27"
           check-latest: true
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          environment-name: tools
+          create-args: -c conda-forge gcc=16 openjdk=25 maven=3.10 python=3.15 nodejs=26
+      - run: echo "$MAMBA_ROOT_PREFIX/envs/tools/bin" >>"$GITHUB_PATH" && echo "JAVA_HOME=$MAMBA_ROOT_PREFIX/envs/tools/lib/jvm" >>"$GITHUB_ENV"
       - if: matrix.step == 'installed'
         uses: goreleaser/goreleaser-action@v6
         with:
