@@ -27,8 +27,11 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           environment-name: tools
-          create-args: -c conda-forge gcc=16 openjdk=25 maven=3.10 python=3.15 nodejs=26
+          create-args: -c conda-forge gcc=16 openjdk=25 python=3.15 nodejs=26
       - run: echo "$MAMBA_ROOT_PREFIX/envs/tools/bin" >>"$GITHUB_PATH" && echo "JAVA_HOME=$MAMBA_ROOT_PREFIX/envs/tools/lib/jvm" >>"$GITHUB_ENV"
+      - uses: stCarolas/setup-maven@v5
+        with:
+          maven-version: 3.10.3
       - if: matrix.step == 'installed'
         uses: goreleaser/goreleaser-action@v6
         with:

@@ -26,8 +26,11 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           environment-name: tools
-          create-args: -c conda-forge gcc=16 openjdk=25 maven=3.10 python=3.15 nodejs=26
+          create-args: -c conda-forge gcc=16 openjdk=25 python=3.15 nodejs=26
       - run: echo "$MAMBA_ROOT_PREFIX/envs/tools/bin" >>"$GITHUB_PATH" && echo "JAVA_HOME=$MAMBA_ROOT_PREFIX/envs/tools/lib/jvm" >>"$GITHUB_ENV"
+      - uses: stCarolas/setup-maven@v5
+        with:
+          maven-version: 3.10.3
       - run: sudo apt-get update -q && sudo apt-get install -qy cvc5 z3 xfsprogs
       - run: sudo -E env "PATH=$PATH" make -k ${{ matrix.part }} # root mounts loop devices
   pods: # this part needs root and Kubernetes's programs
@@ -44,7 +47,10 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           environment-name: tools
-          create-args: -c conda-forge gcc=16 openjdk=25 maven=3.10 python=3.15 nodejs=26
+          create-args: -c conda-forge gcc=16 openjdk=25 python=3.15 nodejs=26
       - run: echo "$MAMBA_ROOT_PREFIX/envs/tools/bin" >>"$GITHUB_PATH" && echo "JAVA_HOME=$MAMBA_ROOT_PREFIX/envs/tools/lib/jvm" >>"$GITHUB_ENV"
+      - uses: stCarolas/setup-maven@v5
+        with:
+          maven-version: 3.10.3
       - run: curl -fsSL https://archive.apache.org/dist/kafka/4.4.0/kafka_2.13-4.4.0.tgz | sudo tar -xz -C /opt
       - run: sudo env "PATH=$PATH" KAFKA_HOME=/opt/kafka_2.13-4.4.0 .ci/kubernetes make deep-pods

@@ -173,10 +173,10 @@ func TestReadITFRefuses(t *testing.T) {
 		`{"states": [{"x": {"#map": [[1]]}}]}`:                                                    "an entry of #map is not a pair",
 		`{"states": [{"a::x": 1, "b::x": 2}]}`:                                                    `state 0 has two variables x: "a::x" and "b::x"`,
 		`{"state": [[1, {"x": 1}], [1, {"x": 2}]]}`:                                               "state number 1 is a duplicate, or is outside 1 to 2",
-		`{"state": [[1]]}`:                                                                        "want states as [number, values]",
-		`{"state": [[1, {"x": 1}]], "action": [[]]}`:                                              "an action lacks its source or target state",
-		`{"states": [{"network": {"#map": [["m", 0]]}}]}`:                                         "0 copies",
-		`{"states": [{"network": {"#map": [["m", 1], ["m", 2]]}}]}`:                               `"m" twice`,
+		`{"state": [[1]]}`:                                          "want states as [number, values]",
+		`{"state": [[1, {"x": 1}]], "action": [[]]}`:                "an action lacks its source or target state",
+		`{"states": [{"network": {"#map": [["m", 0]]}}]}`:           "0 copies",
+		`{"states": [{"network": {"#map": [["m", 1], ["m", 2]]}}]}`: `"m" twice`,
 	} {
 		_, err := report.ReadITF(strings.NewReader(text))
 		assert.ErrorContains(t, err, says, text)
