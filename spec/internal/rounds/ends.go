@@ -77,6 +77,9 @@ func (t *omittedTests) testReplica(r *kraft.Replica, renamings []contract.Perm) 
 	case rest.Log != r.Log || rest.Disk != r.Disk || rest.HighWatermark != r.HighWatermark || rest.LogStart != r.LogStart ||
 		rest.Snapshots != r.Snapshots || rest.Voters != r.Voters:
 		t.refuse(0, "a replica that is %s changes its log, its snapshots or its high watermark when it hears of a later epoch", r.Role)
+	case r.Disk.End() > 0 && r.Disk.LastEpoch() == r.Election.Epoch && kraft.CommonPrefix(&r.Log, &r.Disk) < r.Disk.End():
+		// Such disks decide which records are chosen. If two differed, sorting could let the first hide the second.
+		t.refuse(0, "a replica that is %s has flushed a record of its epoch, and its disk is no prefix of its log", r.Role)
 	case used&^replicaFields.used(r) != 0:
 		t.refuse(0, "a replica that is %s keeps the number of the next epoch that it hears of", r.Role)
 	}
@@ -87,7 +90,7 @@ func (t *omittedTests) testReplica(r *kraft.Replica, renamings []contract.Perm) 
 		}
 	}
 	// The search checks only an outline of each replica, without pre-votes, and under one of its names.
-	if violated := claimed(kraft.ViolatedBy(r, historyOf(r))); violated.Any() {
+	if violated := claimed(kraft.ViolatedBy(new(*r), historyOf(r))); violated.Any() {
 		t.refuse(0, "%s may be violated by a replica that is %s", kraft.AllProperties[violated.Lowest()].Name, r.Role)
 	}
 	t.withPreVotes(r, func(with *kraft.Replica) {
@@ -113,14 +116,18 @@ func historyOf(r *kraft.Replica) *kraft.Ghost {
 
 // testInitial requires that the first round is the only one which the initial state has begun, and that it names only a true leader.
 func (a *audit) testInitial(replicas []kraft.Replica, network []kraft.Msg) {
-	for _, r := range replicas {
+	for i, r := range replicas {
 		e := r.Election
+		if r.ID.Index() != i {
+			a.refuse(0, "the replica at position %d has the id %s", i, r.ID)
+		}
 		isLed := slices.ContainsFunc(replicas, func(leader kraft.Replica) bool {
 			return leader.Role == kraft.Leader && leader.ID == e.Leader && leader.Election.Leader == e.Leader && leader.Election.Epoch == 1
 		})
 		hasOwnWriter := true
 		replicaFields.eachRun(&r, func(run *kraft.Run) { hasOwnWriter = hasOwnWriter && run.Epoch == 1 && run.Origin == e.Leader })
-		if e.Epoch < 0 || e.Epoch > 1 || r.Stored != e || e.Leader != kraft.Nobody && (e.Epoch == 0 || !isLed) || !hasOwnWriter || len(network) > 0 {
+		isEarly := (e.Epoch == 0 || e.Epoch == 1) && replicaFields.used(&r)&^upTo(e.Epoch) == 0
+		if !isEarly || r.Stored != e || e.Leader != kraft.Nobody && (e.Epoch == 0 || !isLed) || !hasOwnWriter || len(network) > 0 {
 			a.refuse(0, "the initial state is neither before the first election, nor right after it")
 		}
 	}

@@ -78,13 +78,12 @@ func (h *history) withStartsOf(l *kraft.Log) kraft.Ghost {
 // isWatched reports whether the history reads a replica's disk. A record is chosen by the disks that have one of the current epoch.
 func isWatched(r *kraft.Replica) bool { return r.Disk.LastEpoch() == now }
 
-// concerns is kraft.Concerns, without the changes of a disk that is not watched.
-func concerns(old, next *kraft.Replica) bool {
-	if !isWatched(old) && !isWatched(next) {
-		old = new(*old)
+// concerns is kraft.Concerns, without the changes of a disk that is not watched. It takes copies, which that may change.
+func concerns(old, next kraft.Replica) bool {
+	if !isWatched(&old) && !isWatched(&next) {
 		old.Disk = next.Disk
 	}
-	return kraft.Concerns(old, next)
+	return kraft.Concerns(&old, &next)
 }
 
 // Outline implements contract.Outliner. Of a replica that does not lead, the history of a round reads at most the disk.

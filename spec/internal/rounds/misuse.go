@@ -107,6 +107,8 @@ func (p *program) misuseOfSelection(e *ast.SelectorExpr, parents []ast.Node) str
 		return "changes the epoch of a record"
 	case p.is(pointee(selection.Recv()), "Ctx") && field != p.field("Ctx", "Timer") && isWritten(e, parents):
 		return "changes the constants or the rules"
+	case p.isOneOf(tableEntries...)(pointee(selection.Recv())) && isWritten(e, parents):
+		return "replaces a function, or points into a table"
 	case holdsCode(field.Type()) && !p.isRulesOrEntry(pointee(selection.Recv())) && field != p.field("Ctx", "Rules"):
 		return "takes a function from a field that is no rule"
 	}

@@ -92,6 +92,9 @@ func (t *omittedTests) addMessage(original *kraft.Msg, from origin) {
 	}
 	t.isKnownMessage[m] = true
 	t.messages[m.Dst.Index()] = append(t.messages[m.Dst.Index()], &messageTests{message: m})
+	if route := t.model.Route(new(m.Msg)); route.Immediate || int(route.Dst) != m.Dst.Index() {
+		t.refuse(0, "a %s arrives at once, or at another replica than its receiver", nameOf(&m.Msg))
+	}
 	var fates contract.Fates[kraft.Msg]
 	t.model.Network(&m.Msg, &fates)
 	canBeLost := slices.ContainsFunc(fates.List, func(fate contract.Fate[kraft.Msg]) bool { return fate.N == 0 })

@@ -110,7 +110,7 @@ func (s *round) keepRound(r *kraft.Replica, m *kraft.Msg, out *kraft.Steps) {
 			}
 		}
 		violated := violatedIn(step)
-		step.Violated, step.MoreViolated, step.Observe = violated.First, violated.More, concerns(r, next)
+		step.Violated, step.MoreViolated, step.Observe = violated.First, violated.More, concerns(*r, *next)
 		return true
 	})
 }

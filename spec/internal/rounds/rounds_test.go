@@ -221,10 +221,16 @@ func TestInitialStateHasAtMostOneRound(t *testing.T) {
 		a.testInitial([]kraft.Replica{follower}, nil)
 		assert.Contains(t, a.failure, "the initial state is neither", e)
 	}
-	written, a := kraft.NewReplica(kraft.ReplicaA, 0), newRound(short(t, nil), kraft.Variant{}, form{}).audit
-	written.Log.Append(kraft.Run{Count: 1, Origin: kraft.ReplicaA})
-	a.testInitial([]kraft.Replica{written}, nil)
-	assert.Contains(t, a.failure, "the initial state is neither")
+	for name, change := range map[string]func(*kraft.Replica){
+		"a record of epoch 0": func(r *kraft.Replica) { r.Log.Append(kraft.Run{Count: 1, Origin: r.ID}) },
+		"a later epoch":       func(r *kraft.Replica) { r.Election.Epoch, r.Stored.Epoch, r.Floor.Epoch = 1, 1, 5 },
+		"another id":          func(r *kraft.Replica) { r.ID = kraft.ReplicaB },
+	} {
+		r, a := kraft.NewReplica(kraft.ReplicaA, 0), newRound(short(t, nil), kraft.Variant{}, form{}).audit
+		change(&r)
+		a.testInitial([]kraft.Replica{r}, nil)
+		assert.NotEmpty(t, a.failure, name)
+	}
 }
 
 func TestPassNeedsEverySortedGuarantee(t *testing.T) {
@@ -271,4 +277,22 @@ func TestValuesThatTheSearchReservesAreRefused(t *testing.T) {
 	s.model.limit(&steps)
 	require.Len(t, steps.List, 1)
 	assert.Contains(t, epochCondition(&r, nil, &steps.List[0]), "its source is not tested")
+}
+
+func TestImmediateMessageIsRefused(t *testing.T) {
+	m := *short(t, nil)
+	m.Immediate = kraft.Kinds(kraft.Vote)
+	a := newRound(&m, kraft.Variant{}, form{}).audit
+	a.omitted.addMessage(&kraft.Msg{Kind: kraft.Vote, Src: kraft.ReplicaA, Dst: kraft.ReplicaB, Epoch: 1}, searched)
+	assert.Contains(t, a.failure, "arrives at once")
+}
+
+func TestDiskThatDiffersFromItsLogIsRefused(t *testing.T) {
+	a := newRound(short(t, nil), kraft.Variant{}, form{}).audit
+	r := kraft.NewReplica(kraft.ReplicaA, 0)
+	r.Election.Epoch = 1
+	r.Log.Append(kraft.Run{Count: 1, Epoch: 1})
+	r.Disk.Append(kraft.Run{Count: 1, Epoch: 1, Kind: kraft.Data})
+	a.omitted.testReplica(&r, nil)
+	assert.Contains(t, a.failure, "its disk is no prefix of its log")
 }

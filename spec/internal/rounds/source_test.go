@@ -77,7 +77,7 @@ func TestFieldsThatActionsAreGiven(t *testing.T) {
 
 func TestOnlyPlainFilesAreRead(t *testing.T) {
 	for name, text := range map[string]string{
-		"kip_windows.go": "package kraft", "_kip.go": "package kraft",
+		"kip3.go": "package kraft\nvar at = reflect.NewAt", "kip_windows.go": "package kraft", "_kip.go": "package kraft",
 		"kip.go": "//go:build !linux\n\npackage kraft", "kip2.go": "package kraft\nimport \"unsafe\"\n",
 	} {
 		files := edited(t, "package kraft", "package kraft")
@@ -151,6 +151,7 @@ func TestMisusesOfEpochs(t *testing.T) {
 		{"return wrapped{Epoch: r.Log.LastEpoch()}.Run == r.Log.At(0)", "type wrapped struct{ Run }", "makes a record without ownRun"},
 		{"return r.is(r.Election.Epoch)", "func (*Replica) is[T ~int32](x T) bool { return x == 7 }", "uses r.is"},
 		{"c.Voters = SetOf(r.ID); return true", "", "changes the constants"},
+		{"return true", "func name() *string { return &ActionTable[0].name }", "replaces a function, or points into a table"},
 		{"return opaque(r)", "func opaque(*Replica) bool", "is generic, or has no body"},
 
 		{"return max(r.Election.Epoch, r.Log.LastEpoch()) >= r.Stored.Epoch && r.Stored.Epoch != 0", "", ""},
