@@ -151,7 +151,7 @@ func TestMisusesOfEpochs(t *testing.T) {
 		{"return wrapped{Epoch: r.Log.LastEpoch()}.Run == r.Log.At(0)", "type wrapped struct{ Run }", "makes a record without ownRun"},
 		{"return r.is(r.Election.Epoch)", "func (*Replica) is[T ~int32](x T) bool { return x == 7 }", "uses r.is"},
 		{"c.Voters = SetOf(r.ID); return true", "", "changes the constants"},
-		{"return true", "func name() *string { return &ActionTable[0].name }", "replaces a function, or points into a table"},
+		{"return true", "func firstName() *string { return &ActionTable[0].name }", "replaces a function, or points into a table"},
 		{"return opaque(r)", "func opaque(*Replica) bool", "is generic, or has no body"},
 
 		{"return max(r.Election.Epoch, r.Log.LastEpoch()) >= r.Stored.Epoch && r.Stored.Epoch != 0", "", ""},
