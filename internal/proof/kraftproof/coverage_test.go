@@ -81,7 +81,7 @@ func unrun(t *testing.T, profile string) (blocks []block, total int) {
 	return blocks, total
 }
 
-// locate returns the function that contains a line, and the line's code.
+// locate returns the function that contains a line, and the line's code. For the first line of a branch, that is the branch's condition.
 func locate(t *testing.T, file string, line int) (function, code string) {
 	text, err := os.ReadFile(filepath.Join(specDir, file))
 	require.NoError(t, err)
@@ -94,7 +94,21 @@ func locate(t *testing.T, file string, line int) (function, code string) {
 			function = f.Name.Name
 		}
 	}
-	code, _, _ = strings.Cut(strings.Split(string(text), "\n")[line-1], "//")
+	shown := line
+	for n := range ast.Preorder(parsed) {
+		var begin token.Pos
+		var body []ast.Stmt
+		switch n := n.(type) {
+		case *ast.BlockStmt:
+			begin, body = n.Lbrace, n.List
+		case *ast.CaseClause:
+			begin, body = n.Colon, n.Body
+		}
+		if len(body) > 0 && positions.Position(body[0].Pos()).Line == line {
+			shown = min(shown, positions.Position(begin).Line)
+		}
+	}
+	code, _, _ = strings.Cut(strings.Split(string(text), "\n")[shown-1], "//")
 	return function, strings.Join(strings.Fields(code), " ")
 }
 
