@@ -113,7 +113,9 @@ func TestLongString(t *testing.T) {
 	c, long := testCodec(), string(make([]byte, maxString+1))
 	h := Header{API: API(kmsg.DeleteTopics), Version: 5}
 	c.Extra = map[API]Versions{h.API: {Max: 5, OK: true}}
-	frame := append(binary.AppendUvarint(append(appendRequestHeader(nil, h), 2), uint64(len(long)+1)), long...) // one topic
+	frame := append(appendRequestHeader(nil, h), 2) // one topic
+	frame = binary.AppendUvarint(frame, uint64(len(long)+1))
+	frame = append(frame, long...)
 	require.ErrorContains(t, c.ReadRequest(append(frame, 0, 0, 0, 0, 0), new(Request)), "exceeds the limit of 32767 bytes in one string")
 
 	earlier := []byte("an earlier frame")

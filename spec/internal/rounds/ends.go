@@ -117,20 +117,44 @@ func historyOf(r *kraft.Replica) *kraft.Ghost {
 // testInitial requires that the first round is the only one which the initial state has begun, and that it names only a true leader.
 func (a *audit) testInitial(replicas []kraft.Replica, network []kraft.Msg) {
 	for i, r := range replicas {
-		e := r.Election
 		if r.ID.Index() != i {
 			a.refuse(0, "the replica at position %d has the id %s", i, r.ID)
 		}
-		isLed := slices.ContainsFunc(replicas, func(leader kraft.Replica) bool {
-			return leader.Role == kraft.Leader && leader.ID == e.Leader && leader.Election.Leader == e.Leader && leader.Election.Epoch == 1
-		})
-		hasOwnWriter := true
-		replicaFields.eachRun(&r, func(run *kraft.Run) { hasOwnWriter = hasOwnWriter && run.Epoch == 1 && run.Origin == e.Leader })
-		isEarly := (e.Epoch == 0 || e.Epoch == 1) && replicaFields.used(&r)&^upTo(e.Epoch) == 0
-		if !isEarly || r.Stored != e || e.Leader != kraft.Nobody && (e.Epoch == 0 || !isLed) || !hasOwnWriter || len(network) > 0 {
+		isInitial := isEarly(&r) && knowsTrueLeader(&r, replicas) && hasOnlyLeadersRecords(&r)
+		if !isInitial || len(network) > 0 {
 			a.refuse(0, "the initial state is neither before the first election, nor right after it")
 		}
 	}
+}
+
+// isEarly reports whether r is in epoch 0 or 1, has stored that, and has no later epoch in any variable.
+func isEarly(r *kraft.Replica) bool {
+	e := r.Election.Epoch
+	if e < 0 || e > 1 || r.Stored != r.Election {
+		return false
+	}
+	return replicaFields.used(r)&^upTo(e) == 0
+}
+
+// knowsTrueLeader reports whether r names no leader, or one that leads epoch 1.
+func knowsTrueLeader(r *kraft.Replica, replicas []kraft.Replica) bool {
+	named := r.Election.Leader
+	if named == kraft.Nobody {
+		return true
+	}
+	return r.Election.Epoch == 1 && slices.ContainsFunc(replicas, func(other kraft.Replica) bool {
+		leadsFirst := other.Role == kraft.Leader && other.Election.Epoch == 1
+		return leadsFirst && other.ID == named && other.Election.Leader == named
+	})
+}
+
+// hasOnlyLeadersRecords reports whether the leader of epoch 1 has written all records of r.
+func hasOnlyLeadersRecords(r *kraft.Replica) bool {
+	has := true
+	replicaFields.eachRun(r, func(run *kraft.Run) {
+		has = has && run.Epoch == 1 && run.Origin == r.Election.Leader
+	})
+	return has
 }
 
 // withOwnWriter returns a replica whose records of its own epoch have their writer again, as in the search.

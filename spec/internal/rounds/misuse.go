@@ -118,7 +118,11 @@ func (p *program) misuseOfSelection(e *ast.SelectorExpr, parents []ast.Node) str
 // misuseInTable refuses a call that builds an entry of a table, whose functions could then share a variable with other code.
 func (p *program) misuseInTable(parents []ast.Node) string {
 	variable, ok := parents[0].(*ast.ValueSpec)
-	if ok && !isInFunction(parents) && slices.ContainsFunc(variable.Names, func(name *ast.Ident) bool { return slices.Contains(tables, name.Name) }) {
+	if !ok || isInFunction(parents) {
+		return ""
+	}
+	isTable := func(name *ast.Ident) bool { return slices.Contains(tables, name.Name) }
+	if slices.ContainsFunc(variable.Names, isTable) {
 		return "calls a function to build a table"
 	}
 	return ""

@@ -122,7 +122,12 @@ func readProgram(files fs.FS) (*program, error) {
 	return p, nil
 }
 
-var notPlain = regexp.MustCompile(`//go:(build|linkname)|// *\+build|\b(NewAt|SliceAt|UnsafeAddr|UnsafePointer)\b|[\x60"](C|unsafe)[\x60"]\s*[;)\n]`)
+var notPlain = regexp.MustCompile(strings.Join([]string{
+	`//go:(build|linkname)`,
+	`// *\+build`,
+	`\b(NewAt|SliceAt|UnsafeAddr|UnsafePointer)\b`, // with these, package reflect can write anywhere
+	`[\x60"](C|unsafe)[\x60"]\s*[;)\n]`,            // an import
+}, "|"))
 
 // isAlwaysCompiled reports whether the compiler reads a file on every system, and as this test does.
 func isAlwaysCompiled(name string, text []byte) bool {
