@@ -26,6 +26,7 @@ func program() (root, run *cobra.Command) {
 func TestNormalize(t *testing.T) {
 	for args, want := range map[string]string{
 		"run -id x -json -tls y":     "run --id x --json --tls y",
+		"run -i= -i=x --i=":          "run --id= -i=x --id=",
 		"run -id -json -json":        "run --id -json --json",
 		"run --i -abc -id=-a -json":  "run -i -abc --id=-a --json",
 		"-tls run run -id -abc":      "--tls run run --id -abc",

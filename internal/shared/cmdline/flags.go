@@ -33,7 +33,11 @@ func Normalize(root *cobra.Command, args []string) []string {
 		if f == nil && len(name) == 1 {
 			f, dashes = cmd.Flags().ShorthandLookup(name), "-"
 		}
+		isEmpty := hasValue && args[i] == m[0]
 		args[i] = dashes + strings.TrimLeft(args[i], "-")
+		if f != nil && isEmpty { // pflag would read -t= as the value "="
+			args[i] = "--" + f.Name + "="
+		}
 		if f != nil && f.NoOptDefVal == "" && !hasValue {
 			i++
 		}
