@@ -12,14 +12,14 @@ import (
 	"github.com/quorate/quorate/checker"
 	checked "github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/internal/shared/testlevel"
-	"github.com/quorate/quorate/spec"
 	"github.com/quorate/quorate/spec/designs/leadership"
+	"github.com/quorate/quorate/spec/kraft/catalogue"
 )
 
 const rerun = "change the TLA+ version to match, then run: make tla TLA2TOOLS=tla2tools.jar TLAFLAGS=-record"
 
 func explore(t *testing.T, name, mutation string, properties ...string) *checker.Result {
-	m, ok := spec.Module().ModelNamed(name)
+	m, ok := catalogue.Module().ModelNamed(name)
 	if !ok {
 		m, ok = leadership.Module().ModelNamed(name)
 	}

@@ -23,6 +23,8 @@ type Round[R, M, G comparable] interface {
 	Audit(renamings []Perm, isCanceled func() bool) (refusal string)
 	// Untested names a condition that Audit cannot test, or is "". The search then still looks for a counterexample, but is no pass.
 	Untested() (refusal string)
+	// Untaken names the actions that neither the search nor Audit has taken so far. A pass says nothing of those.
+	Untaken() []string
 	// Fallback returns a slower Round that does not need the condition which has failed, or nil.
 	Fallback() Round[R, M, G]
 

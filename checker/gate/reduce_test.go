@@ -8,13 +8,13 @@ import (
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/gate"
 	"github.com/quorate/quorate/checker/module"
-	"github.com/quorate/quorate/spec"
+	"github.com/quorate/quorate/spec/kraft/catalogue"
 )
 
 // Symmetry is used only where it gives the pinned counts.
 func TestDefaultSymmetry(t *testing.T) {
 	for change, reduced := range map[string]bool{"none": true, "orbits": false, "states": false, "forbidden": false} {
-		c, err := gate.Find([]*module.Module{spec.Module()}, "commit")
+		c, err := gate.Find([]*module.Module{catalogue.Module()}, "commit")
 		require.NoError(t, err)
 		want := c.Distinct
 		switch change {

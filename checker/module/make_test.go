@@ -8,8 +8,8 @@ import (
 
 	"github.com/quorate/quorate/checker/examples/elect"
 	"github.com/quorate/quorate/checker/module"
-	"github.com/quorate/quorate/spec"
 	"github.com/quorate/quorate/spec/bootstrap"
+	"github.com/quorate/quorate/spec/kraft/catalogue"
 )
 
 // Constants are set in listing order, and errors name the source of the bad setting.
@@ -30,8 +30,8 @@ func TestSet(t *testing.T) {
 		name  string
 		err   string
 	}{
-		{spec.Module(), "commit", []module.Setting{{Name: "records", Value: "0"}, {Name: "epochs", Value: "2"}, {Name: "stand", Value: "A/A"}}, "commit epochs=2 stand=A/A records=0", ""},
-		{spec.Module(), "commit", []module.Setting{{Name: "epochs", Value: "2"}}, "", "commit epochs=2: candidates are listed for 1 epochs, but the model has 2"},
+		{catalogue.Module(), "commit", []module.Setting{{Name: "records", Value: "0"}, {Name: "epochs", Value: "2"}, {Name: "stand", Value: "A/A"}}, "commit epochs=2 stand=A/A records=0", ""},
+		{catalogue.Module(), "commit", []module.Setting{{Name: "epochs", Value: "2"}}, "", "commit epochs=2: candidates are listed for 1 epochs, but the model has 2"},
 		{bootstrap.Module(), "bootstrap-format", []module.Setting{{Name: "crashes", Value: "0"}, {Name: "epochs", Value: "1"}}, "bootstrap-format epochs=1 crashes=0", ""},
 		{bootstrap.Module(), "bootstrap-format", []module.Setting{{Name: "dynamic", Value: "true"}}, "bootstrap-format dynamic=true", ""},
 		{bootstrap.Module(), "bootstrap-format", []module.Setting{{Name: "dynamic", Value: "2"}}, "", "dynamic=2: want a number from 0 to 1"},
@@ -72,6 +72,6 @@ func TestVariants(t *testing.T) {
 		assert.EqualError(t, err, c.err)
 		assert.ErrorIs(t, err, module.ErrNoVariant)
 	}
-	_, err := spec.Module().Models[0].New(module.Variant{DropGuard: "BecomeLeader"})
+	_, err := catalogue.Module().Models[0].New(module.Variant{DropGuard: "BecomeLeader"})
 	assert.EqualError(t, err, `a guard must be named as Action.Guard, such as BecomeLeader.HasMajority; got "BecomeLeader"`)
 }

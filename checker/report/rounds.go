@@ -11,6 +11,8 @@ type Rounds struct {
 	Searched int `json:"searched"`
 	// Unchecked names the properties that a search by rounds cannot decide.
 	Unchecked []string `json:"unchecked,omitempty"`
+	// Untaken names the actions that a search without a violation has never taken.
+	Untaken []string `json:"untaken,omitempty"`
 	// Refusals has the condition that each attempt has failed. Unless the run is [Refused], a slower attempt has followed them.
 	Refusals []string `json:"refusals,omitempty"`
 }
@@ -34,6 +36,9 @@ func (p *Printer) notesOnRounds(r *Result) {
 	p.Line("  this holds for any number of rounds: no first state was new after %d, and all conditions of the method hold", r.Rounds.Searched)
 	for _, refusal := range r.Rounds.Refusals {
 		p.paragraph("  ", "a faster search did not apply: "+refusal)
+	}
+	if len(r.Rounds.Untaken) > 0 {
+		p.paragraph("  ", "it says nothing of these actions, which the model never takes: "+strings.Join(r.Rounds.Untaken, ", "))
 	}
 	if len(r.Rounds.Unchecked) > 0 {
 		p.paragraph("  ", "not checked, since they depend on the order of events in different rounds: "+strings.Join(r.Rounds.Unchecked, ", "))

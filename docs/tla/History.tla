@@ -1,5 +1,5 @@
 ------------------------------- MODULE History -------------------------------
-(* The history variables that properties use. See spec/kraft/prop_history.go. No action *)
+(* The history variables that properties use. See spec/kraft/history.go. No action *)
 (* reads them. As in Go, they are part of the state, so that both versions count the  *)
 (* same states.                                                                       *)
 EXTENDS Transition

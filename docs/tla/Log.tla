@@ -1,7 +1,7 @@
 -------------------------------- MODULE Log --------------------------------
 (* A log is a sequence of records [epoch, origin, kind, voters]. Offsets count from 0 *)
 (* and ends are exclusive, so the record at offset o is log[o + 1]. See               *)
-(* spec/kraft/data_log.go, which stores consecutive equal records as one run.         *)
+(* spec/kraft/values/log.go, which stores consecutive equal records as one run.       *)
 EXTENDS Integers, Sequences, FiniteSets
 
 Min(a, b) == IF a < b THEN a ELSE b

@@ -1,5 +1,5 @@
 ------------------------------- MODULE Rules -------------------------------
-(* The named decisions of the protocol. See spec/kraft/rules.go. A mutation replaces  *)
+(* The named decisions of the protocol. See //spec:rule in spec/kraft. A mutation replaces *)
 (* one of them with another operator in TLC's configuration.                          *)
 EXTENDS State
 

@@ -1,7 +1,7 @@
 ------------------------------- MODULE System -------------------------------
 (* The parts that a model adds to the actions: messages in flight and their           *)
 (* connections, single-step exchanges, flushes merged into writes, bounds and         *)
-(* budgets. See spec/kraft/model_system.go and checker/internal/explore/flat.go. Every *)
+(* budgets. See spec/kraft/system/system.go and checker/internal/explore/flat.go. Every *)
 (* bound is part of a guard, so no CONSTRAINT is needed and the counts are            *)
 (* comparable.                                                                        *)
 EXTENDS Election, Fetch, Reads, Snapshot, Membership, Environment, History

@@ -21,9 +21,10 @@ import (
 	"github.com/quorate/quorate/internal/kafkatest/kafkajars"
 	"github.com/quorate/quorate/internal/shared/campaign"
 	"github.com/quorate/quorate/internal/shared/testlevel"
-	"github.com/quorate/quorate/spec"
 	"github.com/quorate/quorate/spec/kraft"
+	"github.com/quorate/quorate/spec/kraft/catalogue"
 	"github.com/quorate/quorate/spec/kraft/models"
+	"github.com/quorate/quorate/spec/kraft/system"
 )
 
 var (
@@ -213,7 +214,7 @@ func TestSteerOnKafka(t *testing.T) {
 		mutation, _ := models.MutationNamed("KAFKA-10661")
 		model, _ := models.ModelNamed(mutation.Model)
 		buggy := kraft.Variant{Mutation: mutation}
-		result, err := spec.Subject(kraft.NewSystem(model, buggy)).Run(checker.Options{Workers: 1, Properties: []string{mutation.Property}})
+		result, err := catalogue.Subject(system.NewSystem(model, buggy)).Run(checker.Options{Workers: 1, Properties: []string{mutation.Property}})
 		require.NoError(t, err)
 		trace := result.Violations[0].Trace
 		steered, err := lab.Steer(model, buggy, trace)

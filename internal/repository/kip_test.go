@@ -123,9 +123,9 @@ func TestAddAKIP(t *testing.T) {
 	specification, rest, _ := strings.Cut(commands.ReplaceAllString(page, ""), "\n## Implement it")
 	implementation, withSwitch, _ := strings.Cut(rest, "\n## Change an existing action")
 	c.follow(specification)
-	assert.Len(t, c.edited, 5)
+	assert.Len(t, c.edited, 4)
 	c.follow(implementation)
-	assert.Len(t, c.edited, 11)
+	assert.Len(t, c.edited, 10)
 	c.follow(withSwitch)
 
 	// The variable FAULT selects a mistake of the core, so that one build has all.

@@ -90,7 +90,7 @@ func searchRound(spec *Erased, system *interned, round *round, opt Options) (*re
 	case refusal != "":
 		s.found.LimitedBy, outcome.Refusals = report.Refused, []string{refusal}
 	default:
-		tested = s.testPass()
+		tested, outcome.Untaken = s.testPass(), round.untaken()
 	}
 	r := s.result(info, wanted, s.isComplete() && len(violations) == 0, violations)
 	r.Rounds, r.Samples, r.Warnings = outcome, tested, warnings

@@ -17,6 +17,7 @@ type round struct {
 	system           *system
 	unchecked, goals contract.PropSet
 	untested         string
+	untaken          func() []string
 	rest             [numKinds]func(dst, x value) contract.RoundSet
 	renumber         [numKinds]func(dst, x value, used contract.RoundSet)
 	audit            func(renamings []contract.Perm, isCanceled func() bool) string
@@ -30,7 +31,7 @@ func eraseRound[R, M, G comparable](sys contract.Round[R, M, G]) *round {
 		return nil
 	}
 	r := &round{
-		system: eraseSystem(sys), audit: sys.Audit, untested: sys.Untested(),
+		system: eraseSystem(sys), audit: sys.Audit, untested: sys.Untested(), untaken: sys.Untaken,
 		fallback:     func() *round { return eraseRound(sys.Fallback()) },
 		roundOf:      func(r value) int { return sys.RoundOf((*R)(r)) },
 		isIncidental: func(m value) bool { return sys.IsIncidental((*M)(m)) },

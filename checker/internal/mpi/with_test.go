@@ -18,7 +18,7 @@ import (
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/command"
 	"github.com/quorate/quorate/checker/internal/mpi"
-	"github.com/quorate/quorate/spec"
+	"github.com/quorate/quorate/spec/kraft/catalogue"
 )
 
 // If rankVariable is set, the test binary acts as a KRaft checker. If the variable names a file, rank 1 kills
@@ -39,7 +39,7 @@ func TestMain(m *testing.M) {
 			self.Kill()
 		}()
 	}
-	command.Main("quorate", spec.Module())
+	command.Main("quorate", catalogue.Module())
 }
 
 func check(t *testing.T, ranks int, fatal, args string) (r checker.Result, code int, stderr string) {

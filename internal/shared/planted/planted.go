@@ -53,6 +53,10 @@ func Apply(files overlay.Files, root string, edits []Edit) error {
 	return nil
 }
 
+// AcceptTables lets a build run with the tables of the specification as they are. A source that has many faults at once, each behind
+// a switch, would otherwise be refused because go generate has not seen it.
+func AcceptTables(files overlay.Files) { files["spec/stale.go"] = "package spec\n" }
+
 // Root returns the directory of the main module, in the working copy that contains the working directory.
 var Root = sync.OnceValues(func() (string, error) {
 	const module = "github.com/quorate/quorate"

@@ -30,7 +30,7 @@ type Packages struct {
 	Positions *token.FileSet
 
 	root     string
-	listed   map[string]listed    // by directory
+	listed   map[string]listed    // by directory; it also has the other packages of the module that they import
 	parsed   map[string]*ast.File // the unchanged files, which many checks share
 	importer types.Importer
 }
@@ -38,15 +38,18 @@ type Packages struct {
 // listed is a package as go list prints it.
 type listed struct {
 	ImportPath, Export string
-	GoFiles            []string
+	GoFiles, Deps      []string
 	DepOnly            bool
-	Module             struct{ Path string }
+	Module             struct {
+		Path string
+		Main bool
+	}
 }
 
 // Load compiles the packages that the patterns match in the module at root. It selects the files for Linux on every
 // system, so that results do not depend on the system.
 func Load(root string, patterns ...string) (*Packages, error) {
-	args := []string{"list", "-export", "-deps", "-json=ImportPath,Export,GoFiles,DepOnly,Module"}
+	args := []string{"list", "-export", "-deps", "-json=ImportPath,Export,GoFiles,Deps,DepOnly,Module"}
 	list := exec.Command("go", append(args, patterns...)...)
 	var stderr bytes.Buffer
 	list.Dir, list.Env, list.Stderr = root, append(os.Environ(), "GOOS=linux"), &stderr
@@ -62,7 +65,7 @@ func Load(root string, patterns ...string) (*Packages, error) {
 			return nil, fmt.Errorf("go list: %w", err)
 		}
 		exports[l.ImportPath] = l.Export
-		if !l.DepOnly {
+		if !l.DepOnly || l.Module.Main {
 			p.listed[path.Join(".", l.ImportPath[len(l.Module.Path):])] = l
 		}
 	}
@@ -76,11 +79,23 @@ func Load(root string, patterns ...string) (*Packages, error) {
 }
 
 // Dirs returns the directories of the packages, in order.
-func (p *Packages) Dirs() []string { return slices.Sorted(maps.Keys(p.listed)) }
+func (p *Packages) Dirs() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(p.listed)), func(dir string) bool { return p.listed[dir].DepOnly })
+}
 
 // Check type-checks the package in a directory, without its tests, and returns its files. Those of changed that lie
 // in the directory replace the package's own, or are added. Check fills info, which may be nil.
 func (p *Packages) Check(dir string, changed overlay.Files, info *types.Info) ([]*ast.File, error) {
+	files, err := p.files(dir, changed)
+	if err != nil {
+		return nil, err
+	}
+	config := types.Config{Importer: p.importer}
+	_, err = config.Check(p.listed[dir].ImportPath, p.Positions, files, info)
+	return files, err
+}
+
+func (p *Packages) files(dir string, changed overlay.Files) ([]*ast.File, error) {
 	l, ok := p.listed[dir]
 	if !ok {
 		return nil, fmt.Errorf("%s is not among the loaded packages", dir)
@@ -103,23 +118,58 @@ func (p *Packages) Check(dir string, changed overlay.Files, info *types.Info) ([
 		}
 		files = append(files, file)
 	}
-	config := types.Config{Importer: p.importer}
-	_, err := config.Check(l.ImportPath, p.Positions, files, info)
-	return files, err
+	return files, nil
 }
 
-// CheckChanged type-checks each package that has a changed file, against the unchanged versions of its imports.
+// CheckChanged type-checks each package that has a changed file, against the changed versions of its imports.
 func (p *Packages) CheckChanged(changed overlay.Files) error {
-	dirs := map[string]bool{}
-	for name := range changed {
-		dirs[path.Dir(name)] = true
+	c := &changedPackages{Packages: p, changed: changed, checked: map[string]*types.Package{}}
+	for _, name := range slices.Sorted(maps.Keys(changed)) {
+		l, ok := p.listed[path.Dir(name)]
+		if !ok {
+			return fmt.Errorf("%s is not among the loaded packages", path.Dir(name))
+		}
+		c.paths = append(c.paths, l.ImportPath)
 	}
-	for _, dir := range slices.Sorted(maps.Keys(dirs)) {
-		if _, err := p.Check(dir, changed, nil); err != nil {
+	for _, importPath := range c.paths {
+		if _, err := c.Import(importPath); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// changedPackages imports from source each package that is changed, or that depends on one which is.
+type changedPackages struct {
+	*Packages
+	changed overlay.Files
+	// paths has the import paths of the changed packages.
+	paths   []string
+	checked map[string]*types.Package
+}
+
+// Import implements types.Importer.
+func (c *changedPackages) Import(importPath string) (*types.Package, error) {
+	if done := c.checked[importPath]; done != nil {
+		return done, nil
+	}
+	isChanged := func(importPath string) bool { return slices.Contains(c.paths, importPath) }
+	for dir, l := range c.listed {
+		if l.ImportPath != importPath || !isChanged(importPath) && !slices.ContainsFunc(l.Deps, isChanged) {
+			continue
+		}
+		files, err := c.files(dir, c.changed)
+		if err != nil {
+			return nil, err
+		}
+		config := types.Config{Importer: c, IgnoreFuncBodies: !isChanged(importPath)}
+		checked, err := config.Check(importPath, c.Positions, files, nil)
+		if err == nil {
+			c.checked[importPath] = checked
+		}
+		return checked, err
+	}
+	return c.importer.Import(importPath)
 }
 
 func (p *Packages) parse(name string, changed overlay.Files) (*ast.File, error) {

@@ -16,14 +16,14 @@ var Bugs = []planted.Fault{
 	// As in any push-based Raft, a follower that has not voted may vote.
 	{Name: "camunda-5356", Subject: "election", Edits: []planted.Edit{
 		replace("kraft/transition.go", "if e == r.Election.Epoch {", "if false {"),
-		replace("kraft/rules.go", "\tcase Follower:\n", "\tcase Follower:\nif !m.PreVote {\nreturn upToDate && r.Election.Voted == Nobody\n}\n"),
+		replace("kraft/election.go", "\tcase Follower:\n", "\tcase Follower:\nif !m.PreVote {\nreturn upToDate && r.Election.Voted == Nobody\n}\n"),
 	}},
 	{Name: "CCF-8094", Subject: "election", Edits: []planted.Edit{
 		replace("kraft/election.go", "\tr.Role = Unattached\n", "\tr.Role = Unattached\nc.elect(r, Election{Epoch: r.Election.Epoch, Leader: r.Election.Leader})\n"),
 	}},
 	{Name: "nebula-2405", Subject: "election", Edits: []planted.Edit{
-		replace("kraft/election.go", "func (c *Ctx) HandleBeginQuorumEpochRequest(r *Replica, m *Msg, _ Args, out *Outbox) bool {\n",
-			"func (c *Ctx) HandleBeginQuorumEpochRequest(r *Replica, m *Msg, _ Args, out *Outbox) bool {\nif r.Role == Unattached && m.Epoch < r.Election.Epoch {\nc.becomeFollower(r, m.Epoch, m.Src)\n}\n"),
+		replace("kraft/election.go", "func (c *Ctx) HandleBeginQuorumEpochRequest(r *Replica, m *Msg, out *Outbox) bool {\n",
+			"func (c *Ctx) HandleBeginQuorumEpochRequest(r *Replica, m *Msg, out *Outbox) bool {\nif r.Role == Unattached && m.Epoch < r.Election.Epoch {\nc.becomeFollower(r, m.Epoch, m.Src)\n}\n"),
 	}},
 	{Name: "etcd-raft-397", Subject: "election", Edits: []planted.Edit{
 		replace("kraft/election.go", "isPending(r, m.Read)", "(isPending(r, m.Read) || m.Read != 0)"),
@@ -145,21 +145,21 @@ var Bugs = []planted.Fault{
 		replace("kraft/election.go", "\tif r.Version&PreVote != 0 {", "\tif r.Version&PreVote != 0 && !(r.Role == Candidate) {"),
 	}},
 	{Name: "openraft-1808", Subject: "election", Edits: []planted.Edit{
-		before("kraft/snapshot.go", "\tr.Log = c.Rules.LogAfterInstall(r)\n", "oldVoters, oldAt := r.Log.lastVoters()\n"),
-		after("kraft/snapshot.go", "\tc.takeVoters(r, Installed)\n", "if _, at := r.Log.lastVoters(); oldAt > at {\nr.Voters = oldVoters\n}\n"),
+		before("kraft/snapshot.go", "\tr.Log.Replace(c.Rules.LogAfterInstall(r))\n", "oldVoters, oldAt := r.Log.LastVoters()\n"),
+		after("kraft/snapshot.go", "\tc.takeVoters(r, Installed)\n", "if _, at := r.Log.LastVoters(); oldAt > at {\nr.Voters = oldVoters\n}\n"),
 	}},
 	{Name: "async-raft-133", Subject: "election", Edits: []planted.Edit{
-		before("kraft/snapshot.go", "\tr.Log = c.Rules.LogAfterInstall(r)\n", "ownVoters, _ := r.Log.VotersBelow(f.Snapshot.End)\n"),
+		before("kraft/snapshot.go", "\tr.Log.Replace(c.Rules.LogAfterInstall(r))\n", "ownVoters, _ := r.Log.VotersBelow(f.Snapshot.End)\n"),
 		after("kraft/snapshot.go", "\tc.takeVoters(r, Installed)\n", "r.Voters = ownVoters\n"),
 	}},
 	// In these two, a snapshot keeps its voter set in a spare byte.
 	{Name: "canonical-raft-250", Subject: "election", Edits: []planted.Edit{
-		before("kraft/snapshot.go", takesSnapshot, "if end := a.SnapshotEnd; true {\ns := c.Rules.Snapshot(r, end)\ns.spare = uint8(r.Voters)\nr.Snapshots.add(s)\nreturn true\n}\n"),
+		before("kraft/snapshot.go", takesSnapshot, "if end := snapshotEnd; true {\ns := c.Rules.Snapshot(r, end)\ns.Spare = uint8(r.Voters)\nr.Snapshots.Add(s)\nreturn true\n}\n"),
 		votersOfSnapshot,
 	}},
 	{Name: "pikiwidb-raft-385", Subject: "election", Edits: []planted.Edit{
-		before("kraft/snapshot.go", takesSnapshot, "if end := a.SnapshotEnd; true {\ns := c.Rules.Snapshot(r, end)\nvoters, _ := r.Log.VotersBelow(end)\n"+
-			"if s.spare = r.Snapshots.Latest().spare; s.spare == 0 {\ns.spare = uint8(voters)\n}\nr.Snapshots.add(s)\nreturn true\n}\n"),
+		before("kraft/snapshot.go", takesSnapshot, "if end := snapshotEnd; true {\ns := c.Rules.Snapshot(r, end)\nvoters, _ := r.Log.VotersBelow(end)\n"+
+			"if s.Spare = r.Snapshots.Latest().Spare; s.Spare == 0 {\ns.Spare = uint8(voters)\n}\nr.Snapshots.Add(s)\nreturn true\n}\n"),
 		votersOfSnapshot,
 	}},
 	{Name: "Truxify-10682", Subject: "election", Edits: []planted.Edit{
@@ -169,23 +169,23 @@ var Bugs = []planted.Fault{
 		after("kraft/election.go", handlesBegin, "if r.Role != Down && r.Role != Leader && m.Epoch < r.Election.Epoch {\nc.resetTimer()\n}\n"),
 	}},
 	{Name: "hashicorp-raft-524", Subject: "election timers", Edits: []planted.Edit{
-		before("kraft/fetch.go", "\tif a.From > 0 {\n",
-			"if r.Role == Leader && m.Epoch > r.Election.Epoch && !c.VoterSet(r).Has(m.Src) && a.Count == 0 && a.From == 0 {\nc.becomeUnattached(r, m.Epoch)\n}\n"),
+		before("kraft/fetch.go", "\tif from > 0 {\n",
+			"if r.Role == Leader && m.Epoch > r.Election.Epoch && !c.VoterSet(r).Has(m.Src) && from == 0 {\nc.BecomeUnattached(r, m.Epoch)\n}\n"),
 	}},
 	{Name: "nebula-685", Subject: "election", Edits: []planted.Edit{
 		after("kraft/election.go", handlesBegin, "if r.Role == Candidate && m.Epoch < r.Election.Epoch {\nc.becomeFollower(r, m.Epoch, m.Src)\n}\n"),
 	}},
 	{Name: "redpanda-2071", Subject: "timers election", Edits: []planted.Edit{
-		before("kraft/rules.go", decidesVote, "if r.Role == Leader {\nreturn m.PreVote && upToDate\n}\n"),
+		before("kraft/election.go", decidesVote, "if r.Role == Leader {\nreturn m.PreVote && upToDate\n}\n"),
 	}},
 	{Name: "noraft-22", Subject: "election", Edits: []planted.Edit{
-		before("kraft/rules.go", decidesVote, "upToDate = m.Offset >= r.Log.End()\n"),
+		before("kraft/election.go", decidesVote, "upToDate = m.Offset >= r.Log.End()\n"),
 	}},
 	{Name: "hashicorp-raft-94", Subject: "election timers", Edits: []planted.Edit{
-		before("kraft/rules.go", decidesVote, "upToDate = m.LastEpoch >= r.Log.LastEpoch() && m.Offset >= r.Log.End()\n"),
+		before("kraft/election.go", decidesVote, "upToDate = m.LastEpoch >= r.Log.LastEpoch() && m.Offset >= r.Log.End()\n"),
 	}},
 	{Name: "NuRaft-668", Subject: "election", Edits: []planted.Edit{
-		before("kraft/rules.go", decidesVote, "if r.LogStart == r.Log.End() {\nupToDate = m.LastEpoch > 0 || m.Offset >= r.Log.End()\n}\n"),
+		before("kraft/election.go", decidesVote, "if r.LogStart == r.Log.End() {\nupToDate = m.LastEpoch > 0 || m.Offset >= r.Log.End()\n}\n"),
 	}},
 	{Name: "RedisLabs-raft-2", Subject: "election timers", Edits: []planted.Edit{
 		after("kraft/election.go", "\tm.Offset, m.LastEpoch = r.Log.End(), r.Log.LastEpoch()\n", "if r.LogStart == r.Log.End() {\nm.LastEpoch = 0\n}\n"),
@@ -197,7 +197,7 @@ var Bugs = []planted.Fault{
 			"if answer.Diverging && c.VoterSet(r).Has(m.Src) {\nr.End[m.Src.Index()] = answer.DivergingEnd\nc.AdvanceHighWatermark(r)\n}\n"),
 	}},
 	{Name: "d-engine-329", Subject: "election", Edits: []planted.Edit{
-		after("kraft/commit.go", "\tr.Log.Append(c.ownRun(r, max(a.Kind, Data), max(a.Records, 1)))\n",
+		after("kraft/commit.go", "\tr.Log.Append(c.ownRun(r, max(kind, Data), max(records, 1)))\n",
 			"if c.VoterSet(r) == SetOf(r.ID) {\nr.HighWatermark = r.Log.End()\n}\n"),
 	}},
 	{Name: "databend-3914", Subject: "election", Edits: []planted.Edit{
@@ -221,52 +221,52 @@ var Bugs = []planted.Fault{
 		before("kraft/snapshot.go", "\treturn s.End > max(r.HighWatermark, 0) &&", "if s.End > 0 && s.End <= r.HighWatermark {\nreturn true\n}\n"),
 	}},
 	{Name: "raft-rs-368", Subject: "election", Edits: []planted.Edit{
-		after("kraft/ext_reads.go", "func (c *Ctx) ServeRead(r *Replica, _ Args, _ *Outbox) bool {\n",
-			"if _, at := r.Log.lastVoters(); r.Voters == SetOf(r.ID) && at >= r.ReadOffset {\nreturn false\n}\n"),
+		after("kraft/ext_reads.go", "func (c *Ctx) ServeRead(r *Replica) bool {\n",
+			"if _, at := r.Log.LastVoters(); r.Voters == SetOf(r.ID) && at >= r.ReadOffset {\nreturn false\n}\n"),
 	}},
 	{Name: "camunda-4451", Subject: "election", Edits: []planted.Edit{
-		after("kraft/fetch.go", "\tif a.Park", " || answer.Snapshot.End > 0"),
+		after("kraft/fetch.go", "\tif park", " || answer.Snapshot.End > 0"),
 	}},
 	// In Ratis, the order to install a snapshot names the leader's log start.
 	{Name: "RATIS-2500", Subject: "election", Edits: []planted.Edit{
 		after("kraft/snapshot.go", "\tfirst := r.Snapshots.First()\n",
 			"if r.LogStart > 0 && m.Offset == r.LogStart && r.Snapshots.Latest().End != r.LogStart {\nreturn true\n}\n"),
-		after("kraft/fetch.go", "answer.Snapshot = r.Snapshots.Latest().name()\n",
+		after("kraft/fetch.go", "answer.Snapshot = r.Snapshots.Latest().Name()\n",
 			"if first := r.Snapshots.First(); r.LogStart > 0 && m.Offset == r.LogStart && m.LastEpoch == first.Epoch {\n"+
-				"answer.Snapshot = first.name()\n}\n"),
+				"answer.Snapshot = first.Name()\n}\n"),
 	}},
 	{Name: "jgroups-raft-69", Subject: "election", Edits: []planted.Edit{
 		replace("kraft/fetch.go", "c.Rules.FlushEnded(r)\n\t\tc.AdvanceHighWatermark(r)", "c.Rules.FlushEnded(r)\n"),
 	}},
 	{Name: "raft-rs-472", Subject: "election", Edits: []planted.Edit{
 		before("kraft/snapshot.go", "\tif f.Mixed {\n",
-			"if v, _ := f.Contents.lastVoters(); v != 0 && !v.Has(r.ID) {\nr.Fetching = Fetching{}\nreturn true\n}\n"),
+			"if v, _ := f.Contents.LastVoters(); v != 0 && !v.Has(r.ID) {\nr.Fetching = Fetching{}\nreturn true\n}\n"),
 	}},
 	// Empty contents mark a snapshot that could not be loaded.
 	{Name: "RedisLabs-raft-162", Subject: "election", Edits: []planted.Edit{
 		after("kraft/snapshot.go", "\tif !c.Require(IsReceiving, r.Fetching.Snapshot.End > 0) {\n\t\treturn false\n\t}\n",
-			"if f := &r.Fetching; f.complete() {\nhad := f.Contents.End() > 0\nf.Contents = Log{}\nreturn had\n}\n"),
-		after("kraft/snapshot.go", "f.Snapshot.End > 0 && f.complete()", " && (f.Contents.End() > 0)"),
+			"if f := &r.Fetching; f.Complete() {\nhad := f.Contents.End() > 0\nf.Contents = Log{}\nreturn had\n}\n"),
+		after("kraft/snapshot.go", "f.Snapshot.End > 0 && f.Complete()", " && (f.Contents.End() > 0)"),
 	}},
 	{Name: "little-raft-17", Subject: "election", Edits: []planted.Edit{
 		after("kraft/election.go", "c.Require(HasMajority, ", "(r.Granted&^SetOf(r.ID) != 0) && "),
 	}},
 	// The edit records refusals. As in etcd, a new epoch, a leader, a majority of refusals and a restart clear them.
 	{Name: "etcd-8346", Subject: "election", Edits: []planted.Edit{
-		after("kraft/model_derived.go", "to.Granted = p.set(x.Granted)\n", "to.Denied = p.set(x.Denied)\n"),
+		after("kraft/system/tables_derived.go", "to.Granted = p.set(x.Granted)\n", "to.Denied = p.set(x.Denied)\n"),
 		before("kraft/election.go", "\tif c.Require(Tallying, tallies)",
 			"if tallies && !m.Granted && !r.Granted.Has(m.Src) {\nr.Denied = r.Denied.With(m.Src)\n"+
 				"if v := c.VoterSet(r); (r.Denied & v).Len() > v.Len()/2 {\nr.Denied = 0\n}\n}\n"),
 		after("kraft/election.go", "c.Require(WasGranted, m.Granted)", " && !r.Denied.Has(m.Src)"),
 		after("kraft/transition.go", "\told := r.Election\n", "if e.Epoch != old.Epoch || e.Leader != Nobody {\nr.Denied = 0\n}\n"),
 		after("kraft/fetch.go", "r.HasFetched = true\n", "r.Denied = 0\n"),
-		after("kraft/environment.go", "r.Snapshots.losePower()\n", "r.Denied = 0\n"),
+		after("kraft/environment.go", "r.Snapshots.LosePower()\n", "r.Denied = 0\n"),
 	}},
 }
 
 // fields adds the state that some bugs need, since a bug behind a switch can only change functions.
 var fields = []planted.Edit{
-	after("kraft/data_snapshots.go", "\tUnflushed bool\n", "spare uint8\n"),
+	after("kraft/values/snapshots.go", "\tUnflushed bool\n", "Spare uint8\n"),
 	before("kraft/state.go", "\t// HasFetched is set", "Denied Set\nAfterDenied [7]byte\n"),
 }
 
@@ -281,13 +281,13 @@ func after(file, text, code string) planted.Edit  { return replace(file, text, t
 
 // Places that several bugs edit.
 const (
-	takesSnapshot = "\tr.Snapshots.add(c.Rules.Snapshot(r, a.SnapshotEnd))\n"
-	handlesBegin  = "func (c *Ctx) HandleBeginQuorumEpochRequest(r *Replica, m *Msg, _ Args, out *Outbox) bool {\n"
+	takesSnapshot = "\tr.Snapshots.Add(c.Rules.Snapshot(r, snapshotEnd))\n"
+	handlesBegin  = "func (c *Ctx) HandleBeginQuorumEpochRequest(r *Replica, m *Msg, out *Outbox) bool {\n"
 	decidesVote   = "\tswitch r.Role {\n\tcase Unattached, Prospective:\n"
 )
 
-var votersOfSnapshot = before("kraft/membership.go", "\tvoters, _ := r.Log.lastVoters()\n\treturn voters\n",
-	"if _, at := r.Log.lastVoters(); at < r.Snapshots.Latest().End && r.Snapshots.Latest().spare != 0 {\nreturn Set(r.Snapshots.Latest().spare)\n}\n")
+var votersOfSnapshot = before("kraft/membership.go", "\tvoters, _ := r.Log.LastVoters()\n\treturn voters\n",
+	"if _, at := r.Log.LastVoters(); at < r.Snapshots.Latest().End && r.Snapshots.Latest().Spare != 0 {\nreturn Set(r.Snapshots.Latest().Spare)\n}\n")
 
 // OfProgress lists the bugs whose reports describe a lack of progress.
 var OfProgress = []string{

@@ -12,5 +12,6 @@ func Sources(root string, bugs ...planted.Fault) (overlay.Files, error) {
 	if err != nil {
 		return nil, err
 	}
+	planted.AcceptTables(files)
 	return files, planted.Apply(files, root, fields)
 }

@@ -1,0 +1,107 @@
+package tables
+
+import (
+	"go/ast"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// This file reads the parameters of actions, and requires that models choose each. One that nothing chooses would always be zero,
+// and a model could hold only because of that.
+
+// ofAnyReplica lists the parameters for which a model offers each of its replicas, in every combination.
+var ofAnyReplica = []string{"Dst", "Voter"}
+
+// readParameter reads a parameter of an action after r. It is the message, the outbox, all of Args, or a field of Args by its name.
+func (p *protocol) readParameter(a *action, parameter parameter) {
+	value := map[string]string{"Msg": "m", "Outbox": "out", "Args": "a"}[parameter.typeName]
+	switch field := upperFirst(parameter.name); {
+	case value == "m" && a.Handles == "":
+		p.refuse(a.fn, "only HandleKINDRequest and HandleKINDResponse take m *Msg")
+	case value != "":
+	case parameter.name == "_":
+		p.refuse(a.fn, "%s has a parameter that it does not use: delete it", a.Name)
+	case p.args[field] == "":
+		p.refuse(a.fn, "the parameter %s of %s is no field of Args: add %s %s at the end of that struct", parameter.name, a.Name, field, parameter.typeName)
+	case p.args[field] != parameter.typeName:
+		p.refuse(a.fn, "the parameter %s of %s must have the type %s, like the field %s of Args", parameter.name, a.Name, p.args[field], field)
+	default:
+		value = "a." + field
+		a.addParameter(field, a.fn)
+	}
+	a.Arguments += ", " + value
+}
+
+func (a *action) addParameter(field string, at ast.Node) {
+	if a.readAt[field] == nil {
+		a.Params, a.readAt[field] = append(a.Params, field), at
+	}
+}
+
+// readFieldsOfArgs notes the fields that an action reads, if it takes all of Args.
+func (p *protocol) readFieldsOfArgs(a *action) {
+	p.reach(a.fn, func(in *ast.FuncDecl, n ast.Node) {
+		if field, ok := strings.CutPrefix(member(in, n), "Args."); ok {
+			a.addParameter(field, n)
+		}
+	})
+	isField := func(name string) bool { return p.args[name] != "" }
+	for _, use := range p.hiddenUses(a.fn, "Args", isField) {
+		p.refuse(use, "cannot tell which parameters %s reads through %s: name each in its signature, as in upTo Offset", a.Name, use.Name)
+	}
+}
+
+// offer is the entry of an action in the table offers of package system.
+type offer struct {
+	// accounted has the parameters that the entry chooses, or leaves at zero for a stated reason.
+	accounted []string
+	// isOrdered is set if package system takes the action by its name, and so chooses no parameter by itself.
+	isOrdered bool
+}
+
+// readOffers returns that table, by the names of the actions.
+func (p *protocol) readOffers() map[string]offer {
+	offers := map[string]offer{}
+	table, _ := p.declared["offers"].(*ast.ValueSpec)
+	if table == nil {
+		return offers
+	}
+	for n := range ast.Preorder(table) {
+		entry, ok := n.(*ast.KeyValueExpr)
+		if !ok || !strings.HasPrefix(p.code(entry.Key), "kraft.Action") {
+			continue
+		}
+		var o offer
+		for n := range ast.Preorder(entry.Value) {
+			setting, ok := n.(*ast.KeyValueExpr)
+			if !ok {
+				continue
+			}
+			switch value := p.code(setting.Value); typeName(setting.Key) {
+			case "ordered":
+				o.isOrdered = value == "true"
+			case "chooses", "leaves":
+				names, _ := strconv.Unquote(value) // anything but a literal names no parameter
+				o.accounted = append(o.accounted, strings.Fields(names)...)
+			}
+		}
+		offers[strings.TrimPrefix(p.code(entry.Key), "kraft.Action")] = o
+	}
+	return offers
+}
+
+// refuseUnchosen refuses each parameter that no model chooses.
+func (p *protocol) refuseUnchosen() {
+	offers := p.readOffers()
+	for _, a := range p.Actions {
+		o := offers[a.Name]
+		for _, name := range a.Params {
+			isDerived := !o.isOrdered && slices.Contains(ofAnyReplica, name)
+			if !isDerived && !slices.Contains(o.accounted, name) {
+				p.refuse(a.readAt[name], "no model chooses the parameter %s of %s, so it would always be zero: "+
+					"give the action params and chooses in spec/%s", name, a.Name, offersFile)
+			}
+		}
+	}
+}
