@@ -74,6 +74,7 @@ func TestChartOnAPIServer(t *testing.T) {
 	for values, refusal := range map[string]string{
 		"open=false": "listener CONTROLLER would let any pod",
 		"tls.secretName=s,tls.clientAuth=requested":               "listener CONTROLLER would let any pod",
+		"tls.secretName=s,tls.clientAuth=requested,open=true":     "set tls.clientAuth to required or none",
 		"sasl.secretName=s,sasl.mechanisms={PLAIN,SCRAM-SHA-512}": "every SCRAM user",
 	} {
 		out, err := exec.Command("helm", "template", "q", "chart", "--set", "clusterId=x,"+values).CombinedOutput()

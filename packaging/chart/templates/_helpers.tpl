@@ -59,6 +59,10 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- if and $admitsAnonymous (not $.Values.open) }}
 {{- fail (printf "listener %s would let any pod read and change the metadata: set tls.secretName with tls.clientAuth=required, or sasl.secretName, or open=true to allow that" .name) }}
 {{- end }}
+{{- $trustsAnonymous := or (not $hasSuperUsers) (contains "User:ANONYMOUS" (toString $hasSuperUsers)) }}
+{{- if and (eq .protocol "SSL") (eq $.Values.tls.clientAuth "requested") $trustsAnonymous }}
+{{- fail (printf "listener %s would look secured, but admit clients without a certificate: set tls.clientAuth to required or none" .name) }}
+{{- end }}
 {{- end }}
 {{- if and $hasSASL (not $hasPlain) (not $hasSuperUsers) (contains "SCRAM" (join "," .Values.sasl.mechanisms)) }}
 {{- fail "every SCRAM user of the cluster could read and change the metadata: set super.users, authorizer.class.name and allow.everyone.if.no.acl.found in config (docs/security.md#sasl)" }}
