@@ -11,14 +11,17 @@ import (
 
 // onlyInGo lists the fields of a model for which the TLA+ version has no constant. That version has only Kafka's rules, a fixed
 // replication factor, the exemptions of the properties, and followers that fetch in one step.
-var onlyInGo = []string{"Followers", "Delays", "TruncatesOnFetch", "Resizes", "KeepsOffline", "Resumes", "Strict", "Spare"}
+var onlyInGo = []string{
+	"Followers", "Delays", "TruncatesOnFetch", "Resizes", "KeepsOffline", "Resumes", "Strict", "Spare",
+	"EnablesELR", "LosesDirectories",
+}
 
 // leadershipModel returns the named partition leadership model, or nil if the TLA+ version does not have it.
 func leadershipModel(name string) *leadership.Model {
 	for i := range leadership.Models {
 		m := &leadership.Models[i]
 		changesReplicas := m.Resizes || m.Spare > 0
-		changesRules := m.Followers || m.KeepsOffline || m.Strict
+		changesRules := m.Followers || m.KeepsOffline || m.Strict || m.EnablesELR || m.LosesDirectories
 		if m.Name == name && !changesReplicas && !changesRules {
 			return m
 		}

@@ -18,7 +18,7 @@ type Target struct {
 	Active Set
 	// Stopped holds the replicas that returned from an unclean stop and may have lost data.
 	Stopped Set
-	// MinISR is min.insync.replicas, capped at the number of replicas.
+	// MinISR is min.insync.replicas. Kafka caps it at a number of replicas.
 	MinISR int
 	// HasELR is set if the feature eligible.leader.replicas.version is enabled.
 	HasELR bool
@@ -83,6 +83,8 @@ func (r *Rules) Change(p Partition, t Target) Partition {
 		n.Last = p.Leader
 	case elected && leader != None:
 		n.Last = None
+	case r.RecallsLast && leader == None && p.Last == None && p.InSync().Len() == 1 && n.InSync() == 0:
+		n.Last = (p.InSync() & n.Replicas).First()
 	}
 	if elected || p.Replicas&^n.Replicas != 0 || t.ShrinkElects && p.ISR&^n.ISR != 0 { // a removed replica must see a new leader epoch
 		n.LeaderEpoch++

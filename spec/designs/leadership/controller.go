@@ -20,9 +20,19 @@ func (s *State) become(p Partition) {
 }
 
 func (m *machine) changed(p *Partition, c *Controller, t Target) Partition {
-	t.MinISR, t.HasELR = min(int(c.MinISR), p.Replicas.Len()), !m.model.NoELR
+	t.MinISR, t.HasELR = min(int(c.MinISR), p.Replicas.Len()), m.hasELR(c)
+	t.Active &^= Set(c.Offline)
 	t.KeepsOffline = m.model.KeepsOffline
 	return m.rules.Change(*p, t)
+}
+
+func (m *machine) hasELR(c *Controller) bool { return !m.model.NoELR && c.AwaitsELR == 0 }
+
+// enableELR raises eligible.leader.replicas.version, which changes no partition.
+func (m *machine) enableELR(s *State) bool {
+	awaited := s.C.AwaitsELR == 1
+	s.C.AwaitsELR = 0
+	return awaited
 }
 
 // without returns the target for broker b leaving the ISR and the leadership.
@@ -41,7 +51,7 @@ func (m *machine) register(s *State, b int, half bool) bool {
 		return false
 	}
 	t := c.without(b)
-	if !m.rules.WasClean(n) && !m.model.NoELR {
+	if !m.rules.WasClean(n) && m.hasELR(c) {
 		t.Stopped = 1 << b
 	}
 	if m.rules.Removes(c, b) {
@@ -105,17 +115,6 @@ func (m *machine) expireBoth(s *State, a, b int) bool {
 	s.become(Merge(first, old, second))
 	m.fence(c, a)
 	m.fence(c, b)
-	return true
-}
-
-// assignForeignDirectory models an AssignReplicasToDirs request from a second process with a broker's id. A
-// controller that accepts it treats the directory as failed, and removes the healthy replica
-// (handleAssignReplicasToDirs).
-func (m *machine) assignForeignDirectory(s *State, b int) bool {
-	if !m.rules.AnyDirectory || s.B[b].Up == 0 || !s.C.P.ISR.Has(int8(b)) {
-		return false
-	}
-	m.change(s, s.C.without(b))
 	return true
 }
 

@@ -48,12 +48,14 @@ func (m *machine) formatStep(_ int, i contract.Instance) string {
 		return fmt.Sprintf("Fetch(from %s)", who)
 	case AskISR:
 		return fmt.Sprintf("AskISR(%s in or out)", who)
-	case Register, Unfence, Expire, ShutDown, AssignForeignDirectory:
+	case Register, Unfence, Expire, ShutDown, AssignForeignDirectory, AssignDirectory:
 		return fmt.Sprintf("%s(%s%s)", a, who, half)
 	case ExpireTogether:
 		return fmt.Sprintf("ExpireTogether(%s and %s)", who, name(int8(i.Args>>2&3)))
 	case AlterPartition:
 		return fmt.Sprintf("AlterPartition(%s)", []string{"refused", "accepted"}[i.Args&1])
+	case LoseDirectory:
+		return fmt.Sprintf("LoseDirectory(%s)", []string{"not reported", "reported as failed"}[i.Args&1])
 	case Reassign:
 		return fmt.Sprintf("Reassign(to %s)", Set(i.Args))
 	case SetMinISR:
@@ -79,6 +81,8 @@ func (m *machine) Describe(s *State) []contract.Field {
 	fields.Add("fenced", Set(s.C.Fenced).String(), s.C.Fenced != 0)
 	fields.Add("controlledShutdown", Set(s.C.Stopping).String(), s.C.Stopping != 0)
 	fields.Add("withoutSession", Set(s.C.Unwatched).String(), s.C.Unwatched != 0)
+	fields.Add("offlineDirectory", Set(s.C.Offline).String(), s.C.Offline != 0)
+	fields.Add("elrFeature", "not yet enabled", s.C.AwaitsELR == 1)
 	fields.Add("minISR", fmt.Sprint(s.C.MinISR), true)
 	for b := range m.model.Brokers {
 		n, at := &s.B[b], name(int8(b))+"."

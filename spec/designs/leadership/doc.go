@@ -4,8 +4,8 @@
 // acknowledged message is lost while fewer than min.insync.replicas brokers stop uncleanly.
 //
 // Read [Partition] first, then [Rules.Change], which makes every decision. controller.go has the controller's
-// actions, and broker.go the brokers'. `quorate metadata check` also validates a cluster's metadata log with
-// [Partition.Judge] and Change.
+// actions, broker.go the brokers', and directories.go the loss of a disk.
+// `quorate metadata check` also validates a cluster's metadata log with [Partition.Judge] and Change.
 //
 // pipeline_test.go specifies how kraftd's controller decides before its earlier decisions are committed.
 //

@@ -22,6 +22,10 @@ type Model struct {
 	Prefers bool
 	// NoELR sets eligible.leader.replicas.version to 0.
 	NoELR bool
+	// EnablesELR begins with that level, and raises it at any time.
+	EnablesELR bool
+	// LosesDirectories lets a broker that has stopped cleanly return without the replica's directory. That counts as a cut.
+	LosesDirectories bool
 	// Late lets followers, as well as leaders, lag behind the metadata log.
 	Late bool
 	// Followers gives followers their own high watermark and truncation by leader epoch (follower.go). Delays is
@@ -40,7 +44,7 @@ type Model struct {
 	// Settles also checks, in every state, that the partition recovers if the faults stop there (settle.go).
 	Settles bool
 	// Strict withdraws the exemptions of the properties: for an unclean election, and in Settles for a partition that
-	// no replica may lead or that has too few replicas. Such a model is expected to fail.
+	// no replica may lead or that has too few replicas. Most such models are expected to fail.
 	Strict bool
 	Deep   bool
 	Unsafe string
@@ -95,6 +99,14 @@ var Models = []Model{
 	{
 		Name: "leadership-recovery", Why: "a deposed leader acknowledges a message while one that was elected uncleanly recovers",
 		Brokers: 2, MinISR: 2, Messages: 2, Epochs: 5, Crashes: 2, Cuts: 1, MinISRs: 1, Alters: 3, Prefers: true,
+	},
+	{
+		Name: "leadership-directories", Why: "a broker stops cleanly, and returns without the directory that had its replica",
+		Brokers: 2, MinISR: 2, Messages: 1, Epochs: 5, Cuts: 1, Expired: 1, Stops: 2, Alters: 1, Prefers: true, LosesDirectories: true, Settles: true,
+	},
+	{
+		Name: "leadership-elr-enabled", Why: "eligible leader replicas are enabled while brokers crash, and the partition always gets a leader again",
+		Brokers: 2, MinISR: 2, Messages: 1, Epochs: 4, Crashes: 2, Expired: 1, Alters: 1, Prefers: true, EnablesELR: true, Settles: true, Strict: true,
 	},
 	{
 		Name: "leadership-without-elr", Why: "without eligible leader replicas the last one in the ISR leads, whatever it has lost",
@@ -175,6 +187,12 @@ func (m *Model) constants() string {
 	}
 	if m.KeepsOffline {
 		text += ", a partition without a leader keeps its ELR"
+	}
+	if m.EnablesELR {
+		text += ", the ELR is enabled later"
+	}
+	if m.LosesDirectories {
+		text += ", lost directories"
 	}
 	if m.Resumes {
 		text += ", interrupted operations are finished"

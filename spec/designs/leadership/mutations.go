@@ -95,4 +95,13 @@ var Mutations = []module.Mutated[Rules]{
 	bug("foreign-directory", "a second process with a broker's id moves its replicas to an unknown directory", "Kafka 4.4, docs/findings.md",
 		"B has stopped, so A is the whole ISR. A second process with A's id is refused registration, but reads A's epoch and assigns the partition to its own directory. The controller takes that for a failed one, and the partition has no leader while A is healthy.",
 		"leadership-all-stop", "LedIfPossible", 2, func(r *Rules) { r.AnyDirectory = true }),
+	bug("KAFKA-21954", "a replica that is created again after its directory has failed stays eligible", "Kafka 4.4, KAFKA-21954",
+		"B's directory fails, so B is an eligible leader replica. B stops cleanly, returns without that directory, and assigns an empty replica to another. A is fenced, and B is elected.",
+		"leadership-directories", "AckedSurvives", 9, func(r *Rules) { r.DistrustsRecreated = false }),
+	bug("missing-directory", "a broker that registers without one of its directories counts as cleanly stopped", "Kafka 4.4, KAFKA-21954",
+		"B stops cleanly, and is an eligible leader replica. It starts without a directory, and assigns an empty replica to another before it registers. A is fenced, and B is elected.",
+		"leadership-directories", "AckedSurvives", 8, func(r *Rules) { r.WasClean = releasedClean }),
+	bug("KAFKA-21982", "a partition that lost its leader before the ELR was enabled has no last known leader", "Kafka 4.4, KAFKA-21982",
+		"A and B crash, and the last of them stays in the ISR. The ELR is enabled. That broker returns and leaves the ISR, since it stopped uncleanly. No replica may lead.",
+		"leadership-elr-enabled", "Settles", 5, func(r *Rules) { r.RecallsLast = false }),
 }

@@ -1,7 +1,6 @@
 package leadership_test
 
 import (
-	"slices"
 	"testing"
 
 	"github.com/quorate/quorate/checker"
@@ -20,9 +19,6 @@ import (
 type topicState struct {
 	Epochs [2]int // of the partitions
 	Fenced bool   // the follower may not join an ISR
-	// Reassigning is set while partition 0 is losing a replica. Its next ISR change ends that, and sets Shrunk: the
-	// number of its replicas caps min.insync.replicas for the whole topic.
-	Reassigning, Shrunk bool
 }
 
 type operation uint8
@@ -32,7 +28,6 @@ const (
 	alterSecond
 	alterBoth
 	fenceFollower
-	reassignFirst
 	operations
 )
 
@@ -52,7 +47,7 @@ func (m topicState) decide(o operation) change {
 	case alterFirst:
 		m.Epochs[1] = 0
 	case alterSecond:
-		m.Epochs[0], m.Reassigning = 0, false
+		m.Epochs[0] = 0
 	}
 	return change{o, m}
 }
@@ -61,13 +56,8 @@ func (m topicState) decide(o operation) change {
 func (m topicState) with(records ...change) topicState {
 	for _, c := range records {
 		changed := c.Operation.partitions()
-		switch {
-		case c.Operation == fenceFollower:
+		if c.Operation == fenceFollower {
 			m.Fenced, changed = true, 3
-		case c.Operation == reassignFirst:
-			m.Reassigning, changed = true, 1
-		case c.Read.Reassigning:
-			m.Reassigning, m.Shrunk = false, true
 		}
 		for p := range m.Epochs {
 			m.Epochs[p] += int(changed >> p & 1)
@@ -109,7 +99,7 @@ func (s *overlapState) stateFor(named uint8, mutation string) bool {
 		} else {
 			*r = decisionRun{Image: s.Committed}
 		}
-		if named == 0 || r.Image.Reassigning && mutation != "reassignment-overlaps" {
+		if named == 0 {
 			s.Changed = 0
 			if mutation == "overlaps-any-decision" {
 				s.Changed = 1 << len(r.Image.Epochs)
@@ -183,9 +173,6 @@ func overlapModel(mutation string) *model.Model[overlapState] {
 	m.Reachable("OverlappedAfterRunEnded", func(s *overlapState) bool {
 		return len(s.Running) > 0 && len(s.Run.Unapplied) > 0 && len(s.Waiting) == 0 && !s.Run.Failed
 	})
-	m.Reachable("DecidedOnEndedReassignment", func(s *overlapState) bool {
-		return !s.Committed.Shrunk && slices.ContainsFunc(s.Waiting, func(c change) bool { return c.Read.Shrunk })
-	})
 	return m
 }
 
@@ -196,7 +183,7 @@ func TestOverlap(t *testing.T) {
 func TestOverlapMutations(t *testing.T) {
 	for _, mutation := range []string{
 		"same-partition-overlaps", "earlier-partitions-forgotten", "any-decision-overlaps", "overlaps-any-decision",
-		"reassignment-overlaps", "failed-run-is-extended", "incomplete-run-catches-up",
+		"failed-run-is-extended", "incomplete-run-catches-up",
 	} {
 		_, err := overlapModel(mutation).Check(checker.Options{Workers: 1, Properties: []string{"Serial"}})
 		require.ErrorContains(t, err, "violates Serial", mutation)

@@ -10,6 +10,8 @@ type Rules struct {
 	KeepsELR func(p *Partition, t *Target) Set
 	// LastKnownMayLead reports whether the last leader may be elected when the ISR and ELR are empty.
 	LastKnownMayLead func(p *Partition, t *Target) bool
+	// RecallsLast makes the last in-sync replica the last known leader, if the partition lost its leader before the ELR was enabled.
+	RecallsLast bool
 
 	// MayJoin reports whether the controller accepts replica b into the ISR, given the incarnation that the leader
 	// names.
@@ -32,6 +34,8 @@ type Rules struct {
 	OutlastsElection bool
 	// AnyDirectory lets the controller assign a replica to a directory that its broker never registered.
 	AnyDirectory bool
+	// DistrustsRecreated makes a replica ineligible when it is assigned away from a directory that its broker no longer has.
+	DistrustsRecreated bool
 
 	// Counts returns the replicas that the leader waits for before it commits.
 	Counts func(n *Broker, stopping Set) Set
@@ -62,6 +66,7 @@ type Rules struct {
 func ReleasedRules() *Rules {
 	r := CleanRules()
 	r.KeepsELR, r.Moves = releasedELR, releasedMoves
+	r.RecallsLast, r.DistrustsRecreated, r.WasClean = false, false, releasedClean
 	return r
 }
 
@@ -75,6 +80,8 @@ func EarlierRules() *Rules {
 	}
 	return r
 }
+
+func releasedClean(n *Broker) bool { return n.Clean != 0 }
 
 func releasedELR(p *Partition, t *Target) Set { return (p.ELR | p.ISR) &^ t.ISR &^ t.Stopped }
 
@@ -103,6 +110,7 @@ func CleanRules() *Rules {
 		},
 		KeepsELR:         func(p *Partition, t *Target) Set { return (p.ELR | p.ISR) & t.Replicas &^ t.ISR &^ t.Stopped },
 		LastKnownMayLead: func(p *Partition, t *Target) bool { return t.Active.Has(p.Last) },
+		RecallsLast:      true,
 
 		MayJoin: func(c *Controller, b int, life Life) bool {
 			return c.active().Has(int8(b)) && life != EarlierLife
@@ -114,6 +122,8 @@ func CleanRules() *Rules {
 		Removes:   func(*Controller, int) bool { return true },
 		Watches:   true,
 		ClearsELR: true,
+
+		DistrustsRecreated: true,
 
 		Counts:    func(n *Broker, _ Set) Set { return Set(n.ISR | n.Pending) },
 		MayCommit: func(n *Broker, minISR uint8) bool { return Set(n.ISR).Len() >= int(minISR) },

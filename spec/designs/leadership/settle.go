@@ -56,6 +56,7 @@ func (m *machine) round(s *State) {
 		}
 		m.stop(s, b)
 		m.register(s, b, false)
+		m.assignDirectory(s, b)
 		m.unfence(s, b, false)
 		m.learn(s, b)
 		m.receive(s, b)

@@ -46,8 +46,11 @@ type Controller struct {
 	Unwatched uint8
 	MinISR    uint8
 	// Owes is 1 if an operation was interrupted and the preferred-leader timer has not run since.
-	Owes   uint8
-	Unused [2]uint8
+	Owes uint8
+	// Offline holds the replicas that are assigned to a directory which their broker's registration lacks.
+	Offline uint8
+	// AwaitsELR is 1 in a model with EnablesELR, until that has happened.
+	AwaitsELR uint8
 }
 
 // active returns the brokers that may lead and may join an ISR.
@@ -62,7 +65,8 @@ func (c *Controller) unfenced() Set { return Set(c.Registered &^ c.Fenced) }
 type Broker struct {
 	Log Log // a crash may truncate the log, because Kafka does not flush it
 	Up  uint8
-	// Clean is 1 if the last process stopped cleanly and the controller has not seen a newer one.
+	// Clean is 1 if the last process stopped cleanly and the controller has not seen a newer one. It is
+	// cleanWithoutDirectory instead if the next registration will also lack a directory of the last one.
 	Clean uint8
 
 	// The broker's view of the metadata, and whether that view is current.
@@ -82,6 +86,8 @@ type Broker struct {
 	Truncating uint8
 	Delayed    Response
 }
+
+const cleanWithoutDirectory = 2
 
 // Life is a broker's incarnation, as another party knows it.
 type Life uint8
