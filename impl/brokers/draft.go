@@ -95,7 +95,9 @@ type draft struct {
 
 // settings are the topic and cluster settings that affect elections.
 type settings struct {
-	id      records.UUID
+	id records.UUID
+	// minISR is not capped at a number of replicas, as it is in brokers: an ISR of all replicas leaves none for the ELR anyway.
+	// Kafka 4.4 caps it for all partitions at that of the first (KAFKA-21266).
 	minISR  int
 	unclean bool
 	elr     bool // eligible leader replicas are enabled
@@ -140,7 +142,7 @@ func (d *draft) partition(topic records.UUID, number int32) *records.PartitionRe
 		d.visited = image.PartitionSet{}
 	}
 	id := image.PartitionID{Topic: topic, Number: number}
-	if d.visited.Has(id) || d.changed.Replicas != nil { // the replica count caps a topic's min.insync.replicas
+	if d.visited.Has(id) {
 		d.image()
 	}
 	d.visited.Add(id)
@@ -170,11 +172,6 @@ func (d *draft) settings(topic records.UUID) *settings {
 	s.id = topic
 	if t := d.m.TopicOf(topic); t != nil {
 		d.override(s, configdef.Topic, t.Name)
-	}
-	if s.minISR > 1 {
-		if p := d.m.Partition(topic, 0); p != nil {
-			s.minISR = min(s.minISR, len(p.Replicas))
-		}
 	}
 	return s
 }

@@ -2,6 +2,7 @@ package brokers
 
 import (
 	"encoding/binary"
+	"fmt"
 	"slices"
 
 	"github.com/quorate/quorate/impl/image"
@@ -57,6 +58,9 @@ func (d *draft) shape(t *records.TopicRecord) (partitions, replicas int) {
 	return d.m.PartitionCount(t.TopicID), replicas
 }
 
+// maxFileName is the limit of most file systems. A new topic stays below it, because it has at most [MaxRecords] partitions.
+const maxFileName = 255
+
 // extend writes new partitions of a topic, or returns why they cannot be added.
 func (d *draft) extend(q *kmsg.CreatePartitionsRequestTopic, quota *mutationQuota) *refusal {
 	if wrong := d.Rights.refuseTopic(kmsg.ACLOperationAlter, q.Topic); wrong != nil {
@@ -71,6 +75,9 @@ func (d *draft) extend(q *kmsg.CreatePartitionsRequestTopic, quota *mutationQuot
 	switch {
 	case more <= 0:
 		return refused(kerr.InvalidPartitions, "topic %s already has %d partition(s): the new count, %d, must be higher", q.Topic, has, q.Count)
+	case len(fmt.Sprintf("%s-%d", q.Topic, q.Count-1)) > maxFileName:
+		return refused(kerr.InvalidPartitions, "no broker could create partition %d of topic %s: the name of its directory would exceed %d bytes",
+			q.Count-1, q.Topic, maxFileName)
 	case q.Assignment != nil && len(q.Assignment) != more:
 		return refused(kerr.InvalidReplicaAssignment, "the request adds %d partition(s), but assigns replicas for %d", more, len(q.Assignment))
 	}

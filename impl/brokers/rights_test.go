@@ -54,6 +54,12 @@ func TestRights(t *testing.T) {
 		{"allow User:alice 10.0.0.0/24 all topic literal orders", "10.0.0.255", true, true},
 		{"allow User:alice 10.0.0.0/24 all topic literal orders", "10.0.1.0", false, false},
 		{"allow User:alice 0:0:0:0:0:0:0:1 all topic literal orders", "::1", true, true},
+		{"allow User:alice 2001:DB8::05 all topic literal orders", "2001:db8::5", true, true},
+		{"allow User:alice 2001:db8::5 all topic literal orders", "2001:db8::6", false, false},
+		{"allow User:alice fe80::1%eth0 all topic literal orders", "fe80::1%2", true, true},
+		{"allow User:alice * all topic literal orders;deny User:alice 2001:db8::5 all topic literal orders", "2001:db8::5", false, false},
+		{"allow User:alice * all topic literal orders;deny User:alice ::ffff:10.0.0.1 all topic literal orders", "10.0.0.1", false, false},
+		{"allow User:alice * all topic literal orders;deny User:alice 010.0.0.01 all topic literal orders", "10.0.0.1", false, false},
 	} {
 		r := newFixture(t)
 		require.NoError(t, r.grant(strings.Split(c.rules, ";")...))

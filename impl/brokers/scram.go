@@ -40,8 +40,8 @@ func AlterCredentials(m *image.Image, q *kmsg.AlterUserSCRAMCredentialsRequest, 
 		if wrong == nil && (u.Iterations < metadata.MinScramIterations || u.Iterations > metadata.MaxScramIterations) {
 			wrong = refused(kerr.UnacceptableCredential, "%d iterations: want %d to %d", u.Iterations, metadata.MinScramIterations, metadata.MaxScramIterations)
 		}
-		if wrong == nil && len(u.SaltedPassword) == 0 {
-			wrong = refused(kerr.UnacceptableCredential, "the password is missing")
+		if wrong == nil {
+			wrong = refuseSecret(&u)
 		}
 		c := metadata.ScramMechanism(u.Mechanism).Credential(u.Name, u.Salt, u.SaltedPassword, u.Iterations)
 		add(&change{u.Name, &records.UserScramCredentialRecord{
@@ -60,6 +60,20 @@ func AlterCredentials(m *image.Image, q *kmsg.AlterUserSCRAMCredentialsRequest, 
 		resp.Results = append(resp.Results, out)
 	}
 	return d.records, resp
+}
+
+// maxSalt is the maximum length of a salt (ScramControlManager.MAX_SALT_LENGTH).
+const maxSalt = 1024
+
+// refuseSecret refuses an oversized salt, and a salted password with which nobody could log in. The mechanism must be valid.
+func refuseSecret(u *kmsg.AlterUserSCRAMCredentialsRequestUpsertion) *refusal {
+	switch want := metadata.ScramMechanism(u.Mechanism).Size(); {
+	case len(u.Salt) > maxSalt:
+		return refused(kerr.UnacceptableCredential, "the salt has %d bytes: want at most %d", len(u.Salt), maxSalt)
+	case len(u.SaltedPassword) != want:
+		return refused(kerr.UnacceptableCredential, "the salted password has %d bytes: want %d", len(u.SaltedPassword), want)
+	}
+	return nil
 }
 
 // refuseUser returns why a user name or mechanism is invalid, or nil.

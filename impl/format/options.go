@@ -134,9 +134,9 @@ func (p *Plan) versions() error {
 		return fmt.Errorf("-release-version and -feature %s are mutually exclusive", metadata.VersionFeature)
 	case ok:
 		p.version = metadata.Version(level)
-		if !p.version.Known() {
-			return fmt.Errorf("-feature %s=%d: want %d to %d; a later level of Kafka needs a newer kraftd",
-				metadata.VersionFeature, level, metadata.MinVersion, metadata.MaxVersion)
+		if !p.version.Known() || p.version == metadata.LegacyClusterIDVersion {
+			return fmt.Errorf("-feature %s=%d: want %d to %d, or %d; a later level of Kafka needs a newer kraftd",
+				metadata.VersionFeature, level, metadata.MinVersion, metadata.LatestTesting, metadata.ClusterIDVersion)
 		}
 	case o.Release != "":
 		var err error
@@ -144,7 +144,6 @@ func (p *Plan) versions() error {
 			return fmt.Errorf("-release-version %w", err)
 		}
 	}
-	p.version = p.version.Replacement()
 	if p.version > metadata.LatestProduction && !o.Unstable {
 		return fmt.Errorf("%s %s is not production-ready: set unstable.feature.versions.enable=true to allow it; "+
 			"if you mean a level that Kafka has since released, this kraftd is too old", metadata.VersionFeature, p.version)

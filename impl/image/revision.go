@@ -32,9 +32,6 @@ func (m *Image) affectsElections(r records.Record) bool {
 		if r.Replicas == nil && r.AddingReplicas == nil && r.RemovingReplicas == nil && r.Directories == nil {
 			return false
 		}
-		if r.PartitionID == 0 { // its replica count caps the topic's min.insync.replicas
-			return r.Leader == NoLeader || m.hasOffline(r.TopicID)
-		}
 		p := m.Partition(r.TopicID, r.PartitionID)
 		return r.Leader == NoLeader || p != nil && p.Leader == NoLeader
 	case *records.ConfigRecord:

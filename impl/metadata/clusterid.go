@@ -14,14 +14,6 @@ const ClusterIDSupport = "quorate.cluster.id"
 // StoresClusterID reports whether a log of this version has a ClusterIdRecord.
 func (v Version) StoresClusterID() bool { return v == ClusterIDVersion || v == LegacyClusterIDVersion }
 
-// Replacement returns the version that a cluster gets if an operator asks for v.
-func (v Version) Replacement() Version {
-	if v == LegacyClusterIDVersion {
-		return ClusterIDVersion
-	}
-	return v
-}
-
 // AppendClusterID appends a ClusterIdRecord of the type that all nodes of a cluster with this version can read.
 func (v Version) AppendClusterID(dst []byte, id string) []byte {
 	if v != LegacyClusterIDVersion {

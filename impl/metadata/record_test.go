@@ -190,18 +190,18 @@ func unhex(t *testing.T, s string) []byte {
 func TestVersions(t *testing.T) {
 	for name, level := range map[string]Version{
 		"3.3-IV3": 7, "3.4-IV0": 8, "3.4": 8, "3.5-IV2": 11, "3.5": 11, "3.6": 14, "3.7": 19, "3.8": 20, "3.9": 21, "3.9.1": 21, "4.0-IV0": 22, "4.0": 25,
-		"4.1": 27, "4.2": 29, "4.3": 30, "4.3-IV0": 30, "4.4-IV1": 32, "4.4": 33, "4.4-IV2": 33, "4.5-IV0": 34, "4.5-IV1": 35,
+		"4.1": 27, "4.2": 29, "4.3": 30, "4.3-IV0": 30, "4.4-IV1": 32, "4.4": 33, "4.4-IV2": 33, "4.5-IV0": 34,
 	} {
 		v, err := ParseVersion(name)
 		require.NoError(t, err)
 		require.Equal(t, level, v, name)
 	}
-	for v := MinVersion; v <= MaxVersion; v++ {
+	for v := MinVersion; v <= LatestTesting; v++ {
 		again, err := ParseVersion(v.String())
 		require.NoError(t, err)
 		require.Equal(t, v, again)
 	}
-	for _, bad := range []string{"", "3.3-IV2", "3.2", "4.5", "4.5-IV2", "4.4-IV3", "4", "4.4.x", "4.4.", "9.9"} {
+	for _, bad := range []string{"", "3.3-IV2", "3.2", "4.5", "4.5-IV1", "4.5-IV2", "4.4-IV3", "4", "4.4.x", "4.4.", "9.9"} {
 		_, err := ParseVersion(bad)
 		require.ErrorContains(t, err, "want one of 3.3-IV3, 3.4-IV0", bad)
 	}

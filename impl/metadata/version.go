@@ -90,12 +90,12 @@ func (v Version) Loses(to Version) bool {
 }
 
 // ParseVersion parses a name such as 4.4-IV2. A release such as 4.4 or 4.4.1 means its production version
-// (MetadataVersion.fromVersionString).
+// (MetadataVersion.fromVersionString). The name of [LegacyClusterIDVersion] is refused, since it is Kafka's.
 func ParseVersion(name string) (Version, error) {
 	if name == ClusterIDVersion.String() {
 		return ClusterIDVersion, nil
 	}
-	for v := MinVersion; v <= MaxVersion; v++ {
+	for v := MinVersion; v <= LatestTesting; v++ {
 		if v.String() == name {
 			return v, nil
 		}
@@ -107,9 +107,10 @@ func ParseVersion(name string) (Version, error) {
 		}
 	}
 	var known []string
-	for v := MinVersion; v <= MaxVersion; v++ {
-		known = append(known, v.Replacement().String())
+	for v := MinVersion; v <= LatestTesting; v++ {
+		known = append(known, v.String())
 	}
+	known = append(known, ClusterIDVersion.String())
 	return 0, fmt.Errorf("%q is not a %s: want one of %s; a later release of Kafka needs a newer kraftd",
 		name, VersionFeature, strings.Join(known, ", "))
 }

@@ -133,3 +133,14 @@ func TestArrayLongerThanItsRequestIsNotAllocated(t *testing.T) {
 	require.ErrorContains(t, c.ReadRequest(frame, &req), "longer than the rest")
 	require.Nil(t, req.Body)
 }
+
+// A message that repeats the longest string of a request must still reach the client, with its start and its end.
+func TestLongErrorMessage(t *testing.T) {
+	fits := strings.Repeat("x", maxString)
+	require.Equal(t, fits, *ErrorMessage(fits))
+
+	long := "Invalid value " + strings.Repeat("€", maxString/3) + " for retention.ms"
+	r := Failed(&kmsg.UpdateFeaturesRequest{Version: 1}, 1, long).(*kmsg.UpdateFeaturesResponse)
+	require.Regexp(t, `^Invalid value €+\.\.\.€+ for retention\.ms$`, *r.ErrorMessage)
+	require.NotEmpty(t, r.AppendTo(nil))
+}

@@ -101,7 +101,7 @@ func errorFieldsOf(t reflect.Type) *errorFields {
 func Failed(q kmsg.Request, code int16, message string) kmsg.Response {
 	var says *string
 	if message != "" {
-		says = &message
+		says = ErrorMessage(message)
 	}
 	response := q.ResponseKind()
 	switch r := response.(type) {

@@ -112,8 +112,8 @@ func TestUpgradeThatAFencedFormerControllerBlocks(t *testing.T) {
 	assert.Contains(t, text, "wait until it is unfenced")
 }
 
-// upgradeTo35 registers a broker with a highest level, unless that is 0, and asks a real node for level 35.
-func upgradeTo35(t *testing.T, unstable bool, brokerLevel int16) *soleVoter {
+// upgradeTo registers a broker with a highest level, unless that is 0, and asks a real node for a level.
+func upgradeTo(t *testing.T, level int16, unstable bool, brokerLevel int16) *soleVoter {
 	v := startSoleVoter(t, loopback.Addr(t), fmt.Sprintf("unstable.feature.versions.enable=%t\nquorate.format.release.version=3.9\n", unstable))
 	v.await("msg=registered")
 	conn, err := client.Dialer{ClientID: "c"}.Dial(v.addr, time.Now().Add(time.Minute))
@@ -129,7 +129,7 @@ func upgradeTo35(t *testing.T, unstable bool, brokerLevel int16) *soleVoter {
 		require.NoError(t, err)
 		require.Zero(t, r.(*kmsg.BrokerRegistrationResponse).ErrorCode)
 	}
-	update := kmsg.UpdateFeaturesRequestFeatureUpdate{Feature: "metadata.version", MaxVersionLevel: 35, UpgradeType: 1}
+	update := kmsg.UpdateFeaturesRequestFeatureUpdate{Feature: "metadata.version", MaxVersionLevel: level, UpgradeType: 1}
 	_, err = conn.Ask(&kmsg.UpdateFeaturesRequest{TimeoutMillis: 60_000, FeatureUpdates: []kmsg.UpdateFeaturesRequestFeatureUpdate{update}})
 	require.NoError(t, err)
 	v.await("request=UpdateFeatures")
@@ -146,18 +146,18 @@ func TestRefusalOfLevel35(t *testing.T) {
 	}{
 		"newer broker":              {brokerLevel: 35, want: tooOld},
 		"newer broker and unstable": {brokerLevel: 35, unstable: true, want: tooOld},
-		"older broker":              {brokerLevel: 33, want: "node 4 is registered with an older release"},
-		"no broker":                 {want: "are healthy"},
+		"older broker":              {brokerLevel: 33, want: tooOld},
+		"no broker":                 {want: tooOld},
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, text := outcome(t, examine(t, upgradeTo35(t, c.unstable, c.brokerLevel).files()))
+			_, text := outcome(t, examine(t, upgradeTo(t, 35, c.unstable, c.brokerLevel).files()))
 			assert.Contains(t, text, c.want)
 		})
 	}
 }
 
 func TestPrivateLevelIsNotTooNewForKraftd(t *testing.T) {
-	v := upgradeTo35(t, true, 0)
+	v := upgradeTo(t, 10034, true, 0)
 	files := v.files()
 	_, dir, _ := strings.Cut(v.config, "log.dirs=")
 	dir, _, _ = strings.Cut(dir, "\n")

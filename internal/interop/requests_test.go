@@ -25,7 +25,7 @@ func (r requests) acl() kmsg.CreateACLsRequestCreation {
 		ResourceName:        oneOf(r, r.name(), r.name(), r.name(), "*"),
 		ResourcePatternType: oneOf(r, kmsg.ACLResourcePatternTypeLiteral, kmsg.ACLResourcePatternTypePrefixed),
 		Principal:           oneOf(r, "User:alice", "User:alice", "User:bob", "User:*", "User:*", "alice"),
-		Host:                oneOf(r, "*", "*", "*", "*", "10.0.0.1", "10.0.0.0/30", "10.0.0.0/33", "::1", "0:0:0:0:0:0:0:1", "::/64"),
+		Host:                oneOf(r, "*", "*", "*", "*", "10.0.0.1", "10.0.0.0/30", "10.0.0.0/33", "0:0:0:0:0:0:0:1", "::/64"), // 4.4.0 knows only this spelling
 		Operation:           oneOf(r, kmsg.ACLOperationAll, kmsg.ACLOperation(3+r.IntN(9)), kmsg.ACLOperation(5+r.IntN(4)), kmsg.ACLOperationAlterConfigs),
 		PermissionType:      oneOf(r, kmsg.ACLPermissionTypeAllow, kmsg.ACLPermissionTypeAllow, kmsg.ACLPermissionTypeAllow, kmsg.ACLPermissionTypeDeny),
 	}
@@ -76,7 +76,8 @@ func (r requests) onCredentials() kmsg.Request {
 			continue
 		}
 		q.Upsertions = append(q.Upsertions, kmsg.AlterUserSCRAMCredentialsRequestUpsertion{
-			Name: user, Mechanism: mechanism, Iterations: oneOf[int32](r, 4095, 4096, 8192, 16384, 16385), Salt: []byte(r.name()), SaltedPassword: []byte(r.name()),
+			Name: user, Mechanism: mechanism, Iterations: oneOf[int32](r, 4095, 4096, 8192, 16384, 16385), Salt: []byte(r.name()),
+			SaltedPassword: make([]byte, 32*int(mechanism)), // SHA-256 is 1, and SHA-512 is 2
 		})
 	}
 	return q

@@ -255,6 +255,9 @@ func (j *validator) minISROf(t *topic) (all []int) {
 		now = t.parts[0].Replicas.Len()
 	}
 	all = append(j.limits[:0], min(n, now))
+	if now < n {
+		all = append(all, n) // only Kafka up to 4.4 caps it at the replicas of partition 0 (KAFKA-21266)
+	}
 	if t.had.base == j.now.Base {
 		for _, had := range t.had.replicas {
 			had = min(n, had)

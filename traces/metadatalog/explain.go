@@ -15,7 +15,7 @@ const (
 	unexplained cause = iota
 	alterISR          // AlterPartition
 	leaves            // a broker is fenced, shutting down or unregistered, or its directory has failed
-	returned          // a broker returns after an unclean shutdown
+	returned          // a broker returns after an unclean shutdown, or without a directory
 	joins             // a broker is unfenced, or the controller re-examines the partition
 	preferred
 	unclean
@@ -212,7 +212,7 @@ func (r *reason) text(on *placement) string {
 	case leaves:
 		return fmt.Sprintf("broker %d left", id)
 	case returned:
-		return fmt.Sprintf("broker %d stopped uncleanly", id)
+		return fmt.Sprintf("broker %d stopped uncleanly, or lost a directory", id)
 	case joins:
 		return "a broker returned"
 	case preferred:

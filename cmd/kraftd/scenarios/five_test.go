@@ -27,7 +27,7 @@ func TestFiveConcerns(t *testing.T) {
 	q := newQuorum(t, 3, "", nil, "metadata.log.max.record.bytes.between.snapshots=4000", "metadata.max.retention.bytes=4000",
 		"unstable.feature.versions.enable=true")
 	for _, p := range q.places {
-		p.formatted("-t", "A", "-r", "4.5-IV1")
+		p.formatted("-t", "A", "-r", "4.5-IV0-quorate")
 	}
 	other := newQuorum(t, 3, "B", bootstrapOf("B")) // its voters have the same ids
 	other.start()

@@ -73,6 +73,11 @@ func (b *configBatch) alter(ch *change, q *kmsg.IncrementalAlterConfigsRequestRe
 	if refused := refuseAlter(ch.rights, r); refused != nil {
 		return refused
 	}
+	for _, op := range q.Configs {
+		if op.Value == nil && op.Op != opDelete && !ch.replace { // it would delete the key (KAFKA-21785)
+			return &refusal{invalidRequest, fmt.Sprintf("Null value not supported for : %s", op.Name)}
+		}
+	}
 	before := overlay(stored(b.m, r), b.changed[r])
 	values, refused := b.values(r, before, q.Configs, ch.replace)
 	if refused != nil {
@@ -123,9 +128,6 @@ func (b *configBatch) values(r resource, before configdef.Values, ops []kmsg.Inc
 			list, isList := b.rules.ListDefault(r.kind, op.Name)
 			if !isList {
 				return nil, &refusal{invalidConfig, fmt.Sprintf("Can't %s to key %s because its type is not LIST.", op.Op, op.Name)}
-			}
-			if op.Value == nil {
-				return nil, &refusal{invalidConfig, fmt.Sprintf("Null value not supported for : %s", op.Name)}
 			}
 			if old, ok := before(op.Name); ok {
 				list = old

@@ -12,9 +12,8 @@ import (
 )
 
 // After an outage, all leaders restore their ISRs at once, each for its own partitions. No such decision reads what
-// another writes, so it need not wait until their records are applied to an image. The exception is the end of a
-// reassignment, which can change the min.insync.replicas of a whole topic. spec/designs/leadership/overlap_test.go specifies
-// this.
+// another writes, so it need not wait until their records are applied to an image.
+// spec/designs/leadership/overlap_test.go specifies this.
 
 // alterPartition handles AlterPartition.
 func (c *Controller) alterPartition(ctx context.Context, q *kmsg.AlterPartitionRequest) kmsg.Response {
@@ -36,7 +35,7 @@ func (p *pipeline) stateFor(isrs []image.PartitionID) (r *run, changed image.Par
 	r = p.latest
 	if isrs == nil || !p.overlaps(r, isrs) {
 		r = p.state()
-		if isrs == nil || reassigns(r.image) {
+		if isrs == nil {
 			return r, nil
 		}
 		r.isrs = image.PartitionSet{}
@@ -62,11 +61,4 @@ func (p *pipeline) overlaps(r *run, isrs []image.PartitionID) bool {
 		p.mu.Lock()
 	}
 	return r.failed == nil
-}
-
-func reassigns(m *image.Image) bool {
-	for range m.PartitionsIn(image.Reassigning) {
-		return true
-	}
-	return false
 }

@@ -2,10 +2,13 @@ package controller
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/quorate/quorate/impl/brokers"
 	"github.com/quorate/quorate/impl/image"
 	"github.com/quorate/quorate/impl/metadata"
+	"github.com/quorate/quorate/impl/node"
+	"github.com/quorate/quorate/impl/wire"
 	"github.com/quorate/quorate/kafka/records"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -28,7 +31,7 @@ func registerController(m *image.Image, q *kmsg.ControllerRegistrationRequest, _
 	}
 	for _, l := range q.Listeners {
 		if l.SecurityProtocol < 0 || l.SecurityProtocol > lastProtocol || l.Name == "" || l.Host == "" || l.Port == 0 {
-			resp.ErrorCode, resp.ErrorMessage = invalidRegistration, kmsg.StringPtr("Unknown security protocol, empty name or host, or port 0 in the listener "+l.Name)
+			resp.ErrorCode, resp.ErrorMessage = invalidRegistration, wire.ErrorMessage("Unknown security protocol, empty name or host, or port 0 in the listener "+l.Name)
 			return nil, resp
 		}
 	}
@@ -45,6 +48,8 @@ func (c *Controller) unregisterController(m *image.Image, q *kmsg.UnregisterCont
 	switch {
 	case q.ControllerID == c.cfg.Node:
 		refused = &refusal{invalidRequest, "Controller cannot unregister itself while it is active."}
+	case slices.ContainsFunc(c.voters(), func(v node.Voter) bool { return int32(v.ID) == q.ControllerID }): // KAFKA-20865
+		refused = &refusal{invalidRequest, fmt.Sprintf("Cannot unregister controller %d because it is part of the voter set.", q.ControllerID)}
 	case m.Version() < metadata.UnregistersControllers:
 		refused = &refusal{unsupportedVersion, "The current MetadataVersion is too old to support controller unregistration."}
 	case m.Controllers[q.ControllerID] == nil:

@@ -101,6 +101,9 @@ func TestUnregister(t *testing.T) {
 	code, message := update(c, "metadata.version", 33, upgrade)
 	require.Zero(t, code, message)
 	require.EqualValues(t, notRegistered, unregister(4))
+	c.cfg.Voters = func() ([]node.Voter, bool) { return []node.Voter{{ID: 3}}, true }
+	require.EqualValues(t, invalidRequest, unregister(3), "an upgrade could then pass the voter by")
+	c.cfg.Voters = nil
 	require.Zero(t, unregister(3))
 	require.Equal(t, "011d0000000003"+"00", hexOf(q.records)[len(q.records)-1])
 	require.EqualValues(t, notRegistered, unregister(3))

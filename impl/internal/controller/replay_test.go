@@ -44,11 +44,18 @@ func TestLegacyClusterID(t *testing.T) {
 }
 
 // No cluster newly gets level 35, and no node offers it to Kafka's controller.
-func TestLegacyVersionIsReplaced(t *testing.T) {
+func TestLegacyVersionIsRefused(t *testing.T) {
 	c := New(Config{ClusterID: "A"})
 	lead(t, c, mv(33))
 	require.EqualValues(t, 34, c.Registered()[0].Max)
-	update(c, metadata.VersionFeature, 35, upgrade)
+	code, message := update(c, metadata.VersionFeature, 35, upgrade)
+	require.EqualValues(t, invalidUpdateVersion, code)
+	require.Contains(t, message, "If you mean 4.5-IV0-quorate, ask for level 10034.")
+	require.Equal(t, memory{mv(33)}, snapshotOf(t, c))
+
+	update(c, metadata.VersionFeature, 10034, upgrade)
+	code, _ = update(c, metadata.VersionFeature, 35, unsafeDowngrade)
+	require.EqualValues(t, invalidUpdateVersion, code)
 	require.Equal(t, memory{mv(10034), metadata.AppendClusterID(nil, "A")}, snapshotOf(t, c))
 }
 

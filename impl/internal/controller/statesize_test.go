@@ -60,7 +60,7 @@ func (k *largeCluster) limit(user string, rate int) {
 
 func (k *largeCluster) setPassword(user string) {
 	k.must(&kmsg.AlterUserSCRAMCredentialsRequest{Upsertions: []kmsg.AlterUserSCRAMCredentialsRequestUpsertion{
-		{Name: user, Mechanism: 1, Iterations: 4096, Salt: []byte("salt"), SaltedPassword: []byte("password")},
+		{Name: user, Mechanism: 1, Iterations: 4096, Salt: []byte("salt"), SaltedPassword: make([]byte, 32)},
 	}})
 }
 

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/node"
@@ -73,50 +72,15 @@ func unreadable(feature string, to int16) string {
 	return why
 }
 
-// explainLegacyVersion rewords the refusal of a request for level 35. In a cluster that cannot have the private level
-// which replaces it, the operator may mean Kafka's level. If a node has that level, the first remedy is a newer kraftd.
-func (c *Controller) explainLegacyVersion(refused *refusal) *refusal {
-	const asked, private = metadata.LegacyClusterIDVersion, metadata.ClusterIDVersion
-	available := !c.cfg.StableFeatures && c.unsupported(metadata.VersionFeature, int16(private)) == ""
-	if available || c.version().StoresClusterID() {
-		return refused
-	}
-	if !c.hasNodeWith(asked) {
-		message := strings.Replace(refused.message, fmt.Sprintf("version %d ", private), fmt.Sprintf("version %d ", asked), 1)
-		return &refusal{refused.code, message + " If you mean Kafka's level 35, this kraftd is too old as well."}
-	}
-	remedy := fmt.Sprintf("ask for level %d to see which node lacks it", private)
+// explainLegacyVersion returns the reason for refusing level 35, which Kafka has given to another feature. An operator who follows
+// an earlier manual may mean the private level.
+func (c *Controller) explainLegacyVersion() string {
+	remedy := fmt.Sprintf("ask for level %d", metadata.ClusterIDVersion)
 	if c.cfg.StableFeatures {
-		remedy = fmt.Sprintf("set unstable.feature.versions.enable=true and ask for level %d", private)
+		remedy = "set unstable.feature.versions.enable=true and " + remedy
 	}
-	return &refusal{refused.code, fmt.Sprintf("Invalid update version %d for feature %s. "+
-		"This kraftd is too old for Kafka's %s: upgrade kraftd first. If you mean %s, %s.",
-		asked, metadata.VersionFeature, asked, private, remedy)}
-}
-
-// hasNodeWith reports whether a registered broker or controller supports one of Kafka's levels of metadata.version.
-func (c *Controller) hasNodeWith(level metadata.Version) bool {
-	c.mu.RLock()
-	defer c.mu.RUnlock()
-	for _, b := range c.image.Brokers {
-		if listsLevel(b.Features, level) {
-			return true
-		}
-	}
-	for _, other := range c.image.Controllers {
-		if listsLevel(other.Features, level) {
-			return true
-		}
-	}
-	return false
-}
-
-// listsLevel reports whether the range of metadata.version in a registration reaches a level.
-func listsLevel[F records.BrokerFeature | records.ControllerFeature](all []F, level metadata.Version) bool {
-	return slices.ContainsFunc(all, func(listed F) bool {
-		f := records.BrokerFeature(listed)
-		return f.Name == metadata.VersionFeature && f.MaxSupportedVersion >= int16(level)
-	})
+	return fmt.Sprintf("This kraftd is too old for Kafka's %s: upgrade kraftd first. If you mean %s, %s.",
+		metadata.LegacyClusterIDVersion, metadata.ClusterIDVersion, remedy)
 }
 
 // unregisteredVoter names another voter whose levels are unknown because it has never registered, or returns "".

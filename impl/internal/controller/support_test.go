@@ -113,20 +113,6 @@ func TestLevelsOfNewerKafka(t *testing.T) {
 	}
 }
 
-// Without a node of a newer Kafka, the request may mean kraftd's own level, so the refusal keeps its reason.
-func TestLevel35WithoutNewerKafka(t *testing.T) {
-	k := newCluster(t)
-	k.c.cfg.StableFeatures = true
-	_, message := update(k.c, metadata.VersionFeature, 35, upgrade)
-	require.Contains(t, message, "is not production-ready: set unstable.feature.versions.enable=true")
-	require.Contains(t, message, "kraftd is too old")
-
-	k.registerUpTo(4, 33)
-	_, message = update(k.c, metadata.VersionFeature, 35, upgrade)
-	require.Contains(t, message, "Invalid update version 35 for feature metadata.version. Broker 4 supports levels 7 to 33.")
-	require.Contains(t, message, "kraftd is too old")
-}
-
 func TestLevel35WithNewerController(t *testing.T) {
 	k := newCluster(t)
 	q := asRegistered()

@@ -41,7 +41,7 @@ func (r *recorded) recorder() *setup.Recorder {
 // TestFormat checks the events of formatting a controller's directories, and their order.
 func TestFormat(t *testing.T) {
 	plan, err := format.New(format.Options{
-		Node: 1, Controller: true, StaticVoters: true, Dirs: []string{"/d0", "/d1"}, ClusterID: "A", Release: "4.5-IV1", Unstable: true,
+		Node: 1, Controller: true, StaticVoters: true, Dirs: []string{"/d0", "/d1"}, ClusterID: "A", Release: "4.5-IV0-quorate", Unstable: true,
 		NewID: metaprops.NewDirectoryID,
 	})
 	require.NoError(t, err)

@@ -1,6 +1,7 @@
 package differential
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"math"
@@ -120,11 +121,12 @@ func (g *generator) credentials() {
 			q.Deletions = append(q.Deletions, kmsg.AlterUserSCRAMCredentialsRequestDeletion{Name: user, Mechanism: mechanism})
 			continue
 		}
+		size := 32 * max(1, int(mechanism)) // SHA-256 is 1, and SHA-512 is 2
 		u := kmsg.AlterUserSCRAMCredentialsRequestUpsertion{
 			Name: user, Mechanism: mechanism, Iterations: mostly(g, oneOf[int32](g, 4096, 16384), 4095, 16385, 0, -1),
-			Salt: []byte(mostly(g, "salt", "")), SaltedPassword: []byte(mostly(g, oneOf(g, "p", "q"), "p", "p", "")),
+			Salt: []byte(mostly(g, "salt", "")), SaltedPassword: bytes.Repeat([]byte(oneOf(g, "p", "q")), mostly(g, size, size, 1, 0)),
 		}
-		g.diverges(emptyPassword, len(u.SaltedPassword) == 0)
+		g.diverges(secretLengths, len(u.SaltedPassword) != size)
 		q.Upsertions = append(q.Upsertions, u)
 	}
 	g.ask(q)

@@ -110,8 +110,12 @@ func (g *generator) resource() (kind int8, name string) {
 }
 
 func setConfig(kind int8, resource, name string, value *string) kmsg.Request {
+	op := kmsg.IncrementalAlterConfigOpSet
+	if value == nil {
+		op = kmsg.IncrementalAlterConfigOpDelete
+	}
 	return &kmsg.IncrementalAlterConfigsRequest{Version: 1, Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
-		ResourceType: kmsg.ConfigResourceType(kind), ResourceName: resource, Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: name, Value: value}},
+		ResourceType: kmsg.ConfigResourceType(kind), ResourceName: resource, Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: name, Op: op, Value: value}},
 	}}}
 }
 
@@ -128,6 +132,7 @@ func (g *generator) alterConfigs() {
 				g.diverges(storesThrottled, op == add && isThrottledList(s.name) && *s.value == "")
 				g.diverges(appendsToLists, op >= add && (kind == configdef.Group || kind == configdef.Metrics))
 			}
+			g.diverges(nullValue, op != remove && s.value == nil)
 			r.Configs = append(r.Configs, kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: s.name, Op: op, Value: s.value})
 		}
 		return r

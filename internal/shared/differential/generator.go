@@ -117,6 +117,9 @@ func (g *generator) client(q kmsg.Request) call {
 	if c.user != "" { // Kafka stops reading from a direct client that exceeds its quota
 		c.clientID = g.limitedClient()
 	}
+	for a := range g.m.ACLs() {
+		g.diverges(hostSpelling, c.user != "" && c.host == "::1" && a.Host == c.host)
+	}
 	return c
 }
 

@@ -33,5 +33,10 @@ const (
 	firstPartition   = "New partitions get as many replicas as partition 0"
 	describesCluster = "DescribeCluster lists the voters"
 	negativeID       = "A broker with a negative id or an unnamed listener cannot register"
-	emptyPassword    = "A SCRAM credential needs a password"
+	secretLengths    = "A SCRAM credential needs a salted password of its mechanism's length"
+	nullValue        = "Only DELETE may have a null value"
+	hostSpelling     = "The host of an ACL matches its address in any spelling"
+	lostDirectory    = "A replica whose directory is gone is not an eligible leader"
+	lateELR          = "The last leader is remembered even if eligible leader replicas are enabled after it has gone"
+	ownMinISR        = "The replicas of partition 0 do not limit the `min.insync.replicas` of other partitions"
 )

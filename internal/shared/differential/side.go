@@ -3,6 +3,7 @@ package differential
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -327,6 +328,7 @@ func (s *Side) observe(c call) Outcome {
 	for p := range s.m.Partitions() {
 		offline = offline || p.Leader < 0 && len(p.EligibleLeaderReplicas)+len(p.LastKnownElr) > 0
 	}
+	earlier := s.m.Copy()
 	resp, err := s.exchange(c)
 	if errors.Is(err, os.ErrDeadlineExceeded) {
 		fail("%s: no response to %s", s.addr, o.Request)
@@ -338,6 +340,9 @@ func (s *Side) observe(c call) Outcome {
 		o.Intended = keepsOffline
 	}
 	for p := range s.m.Partitions() {
+		if was := earlier.Partition(p.TopicID, p.PartitionID); was != nil && was.PartitionEpoch != p.PartitionEpoch {
+			o.Intended = cmp.Or(o.Intended, correctedChange(earlier, s.m, was, p))
+		}
 		if s.lags && slices.ContainsFunc(p.EligibleLeaderReplicas, func(id int32) bool { return !slices.Contains(p.Replicas, id) }) {
 			o.Intended = onlyReplicas
 		}

@@ -47,8 +47,8 @@ var (
 	}})
 	sortedVoters = state(Difference{Rule: "voters are sorted by id, and in Kafka by their place in a hash table", ownFiles: true})
 	smallBatches = state(Difference{Rule: "a checkpoint has batches of 512 KiB, and in Kafka of 8 MiB", ownFiles: true})
-	idInTheLog   = state(Difference{Rule: IDRelease + ", also named 4.5-IV1, is 4.5-IV0 with the cluster id in the log", ownFiles: true, translate: func(l *Line) {
-		names := strings.NewReplacer(IDRelease, "4.5-IV0", "4.5-IV1", "4.5-IV0", fmt.Sprint("version=", IDLevel), fmt.Sprint("version=", lastLevel))
+	idInTheLog   = state(Difference{Rule: IDRelease + " is 4.5-IV0 with the cluster id in the log", ownFiles: true, translate: func(l *Line) {
+		names := strings.NewReplacer(IDRelease, "4.5-IV0", fmt.Sprint("version=", IDLevel), fmt.Sprint("version=", lastLevel))
 		for i, arg := range l.Metadata {
 			l.Metadata[i] = names.Replace(arg)
 		}

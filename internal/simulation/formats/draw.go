@@ -172,7 +172,7 @@ func (d drawer) drawVersion() {
 		d.addFeature(fmt.Sprint("metadata.version=", firstLevel+d.IntN(lastLevel-firstLevel+1)))
 	case 4:
 		d.Settings[UnstableKey] = "true"
-		d.Metadata = append(d.Metadata, pick(d, []string{"-r", IDRelease}, []string{"-r", "4.5-IV1"}, []string{"-f", fmt.Sprint("metadata.version=", IDLevel)})...)
+		d.Metadata = append(d.Metadata, pick(d, []string{"-r", IDRelease}, []string{"--release-version", IDRelease}, []string{"-f", fmt.Sprint("metadata.version=", IDLevel)})...)
 		d.differs(idInTheLog)
 	}
 }

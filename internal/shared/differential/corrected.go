@@ -1,0 +1,42 @@
+package differential
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/impl/image"
+	"github.com/quorate/quorate/kafka/records"
+)
+
+// correctedChange returns the reason why Kafka 4.4 would not change a partition in this way, or "". Each rule describes
+// the result of one correction, so that it excuses few other differences.
+func correctedChange(before, after *image.Image, was, is *records.PartitionRecord) string {
+	for i, id := range was.Replicas {
+		wasEligible := slices.Contains(was.EligibleLeaderReplicas, id) || slices.Contains(was.Isr, id)
+		isEligible := slices.Contains(is.EligibleLeaderReplicas, id) || slices.Contains(is.Isr, id) && is.Leader != id
+		if wasEligible && !isEligible && losesDirectory(before.Brokers[id], after.Brokers[id], was, is, i) {
+			return lostDirectory
+		}
+	}
+	if was.Leader < 0 && len(is.LastKnownElr) == 1 && !slices.Equal(was.LastKnownElr, is.LastKnownElr) {
+		return lateELR
+	}
+	first := after.Partition(is.TopicID, 0)
+	if len(is.EligibleLeaderReplicas) > 0 && len(is.Isr) >= len(first.Replicas) {
+		return ownMinISR
+	}
+	return ""
+}
+
+// losesDirectory reports whether a broker has registered without one of its directories, or has moved the replica
+// with an index out of a directory that it does not have.
+func losesDirectory(old, b *image.Broker, was, is *records.PartitionRecord, replica int) bool {
+	if old == nil || b == nil {
+		return false
+	}
+	isMissing := func(dir records.UUID) bool { return !slices.Contains(b.LogDirs, dir) }
+	if old.IncarnationID != b.IncarnationID {
+		return slices.ContainsFunc(old.LogDirs, isMissing)
+	}
+	hasMoved := slices.Equal(was.Replicas, is.Replicas) && !slices.Equal(was.Directories, is.Directories)
+	return hasMoved && replica < len(was.Directories) && isMissing(was.Directories[replica])
+}
