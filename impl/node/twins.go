@@ -129,7 +129,7 @@ func (n *Node) refusalTrouble() string {
 		return ""
 	}
 	return fmt.Sprintf("the peers refuse this node, because another process runs as node %d on a copy or the original of its directory: "+
-		"stop the one that has the copy, and delete that copy (docs/repair.md#a-copy-of-a-running-node)", n.cfg.ID)
+		"find out which has the original, stop the other, and keep both directories until then (docs/repair.md#a-copy-of-a-running-node)", n.cfg.ID)
 }
 
 func (n *Node) stopAsCopy(original string) {
@@ -154,7 +154,9 @@ func (n *Node) checkCopyMark() error {
 func (n *Node) copyMark() string { return path.Join(n.cfg.Dir, smallfile.CopyMarkFile) }
 
 func (n *Node) errCopy(original string) error {
-	return fmt.Errorf("%w of that of voter %d, which was running at %s when this node started: restore it as a new cluster, or delete it. "+
-		"If it is the original after all, stop the other process and delete %s (docs/repair.md#a-copy-of-a-running-node)",
+	// The directory may be the original's volume, moved away from a process that still responds. Deleting it is therefore the last advice.
+	return fmt.Errorf("%w of that of voter %d, which was running at %s when this node started. "+
+		"If it is the original after all, such as a volume that has moved, stop the other process and remove only the file %s. "+
+		"Otherwise restore it as a new cluster, or discard it once that voter is ready (docs/repair.md#a-copy-of-a-running-node)",
 		ErrCopy, n.cfg.ID, original, n.copyMark())
 }

@@ -64,7 +64,7 @@ func TestCopyOfARunningVoterStopsForGood(t *testing.T) {
 		c.close(id)
 		_, err = c.openOn(other, id, copyAddr)
 		mark := path.Join(dataDir, "refused-copy")
-		require.ErrorContains(c.t, err, "stop the other process and delete "+mark)
+		require.ErrorContains(c.t, err, "stop the other process and remove only the file "+mark+". Otherwise ")
 		require.NoError(c.t, other.Disk().Remove(mark))
 		_, err = c.openOn(other, id, copyAddr)
 		require.NoError(c.t, err)
@@ -91,6 +91,16 @@ func TestRefusedNodeThatMayBeTheOriginalWaits(t *testing.T) {
 		c.requireCurrent(1, 2, 3)
 	}
 	onLeaderAndFollower(t, "same address", func(c *damageable, id int) { requireWaits(c, id, c.copyDisk(id), c.addr(id)) })
+	t.Run("the peer has no connection from the original", func(t *testing.T) {
+		onDamageable(t, 3, nil, func(c *damageable) {
+			other := c.copyDisk(3)
+			c.close(2)
+			require.NoError(t, c.open(time.Minute, 2))
+			other.Cut(c.computers[1], time.Hour)
+			other.Cut(c.computers[3], time.Hour)
+			requireWaits(c, 3, other, c.addr(3))
+		})
+	})
 	t.Run("the original only fetches", func(t *testing.T) {
 		onDamageable(t, 3, nil, func(c *damageable) {
 			other := c.copyDisk(3)

@@ -118,7 +118,8 @@ var localCauses = []entry{
 	{SlowDisk, "has a disk that is slow or hangs", "Check the volume and the kernel's log. The quorum has no spare voter meanwhile, so restart no other controller.",
 		"iostat -x 1 5", nil},
 	{DuplicateVoter, "gets the messages of one voter from two processes",
-		"Stop the copy at once, and delete its directory: a commit may rest on a process that no candidate asks for its vote.",
+		"Stop the copy at once: a commit may rest on a process that no candidate asks for its vote. " +
+			"Keep both directories until you know which is the original.",
 		"grep duplicate-voter LOG", nil},
 	{DamagedState, "cannot read its quorum-state file", "The file holds the node's vote, so do not simply delete it. " + replace,
 		compare, []string{"Error while reading the Quorum status", "quorum-state: not JSON", "quorum-state: data_version"}},
