@@ -209,6 +209,7 @@ func TestAlter(t *testing.T) {
 		{"metrics _ interval.ms = 1", 42, "can't be empty", nil},
 		{"group _ x = 1", 42, "Default group", nil},
 		{"broker _ x = " + strings.Repeat("v", 32768), 40, "exceeds the maximum value size", nil},
+		{"broker _ x = " + strings.Repeat("한", 10923), 40, "exceeds the maximum value size", nil}, // bytes count (KAFKA-21116)
 		{"broker _ x = " + strings.Repeat("v", 32767), 0, "", nil},
 		{"metrics m match + a=b", 40, "Illegal client matching pattern", nil},
 		{"metrics m match + client_id=(?!b).*", 0, "", nil},

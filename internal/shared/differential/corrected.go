@@ -7,12 +7,16 @@ import (
 	"github.com/quorate/quorate/kafka/records"
 )
 
+// These ids stand for a directory that is not known yet.
+var migrating, unassigned = records.UUID{}, records.UUID{15: 1}
+
 // correctedChange returns the reason why Kafka 4.4 would not change a partition in this way, or "". Each rule describes
 // the result of one correction, so that it excuses few other differences.
 func correctedChange(before, after *image.Image, was, is *records.PartitionRecord) string {
 	for i, id := range was.Replicas {
 		wasEligible := slices.Contains(was.EligibleLeaderReplicas, id) || slices.Contains(was.Isr, id)
-		isEligible := slices.Contains(is.EligibleLeaderReplicas, id) || slices.Contains(is.Isr, id) && is.Leader != id
+		isElectedUncleanly := was.Leader != id && is.Leader == id && is.LeaderRecoveryState != 0
+		isEligible := slices.Contains(is.EligibleLeaderReplicas, id) || slices.Contains(is.Isr, id) && !isElectedUncleanly
 		if wasEligible && !isEligible && losesDirectory(before.Brokers[id], after.Brokers[id], was, is, i) {
 			return lostDirectory
 		}
@@ -33,7 +37,9 @@ func losesDirectory(old, b *image.Broker, was, is *records.PartitionRecord, repl
 	if old == nil || b == nil {
 		return false
 	}
-	isMissing := func(dir records.UUID) bool { return !slices.Contains(b.LogDirs, dir) }
+	isMissing := func(dir records.UUID) bool {
+		return dir != migrating && dir != unassigned && !slices.Contains(b.LogDirs, dir)
+	}
 	if old.IncarnationID != b.IncarnationID {
 		return slices.ContainsFunc(old.LogDirs, isMissing)
 	}
