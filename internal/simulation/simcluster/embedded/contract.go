@@ -160,7 +160,7 @@ func (m *machine) checkKept(latest int) {
 func (m *machine) openView(write func(io.Writer) error) func(io.Writer) error {
 	c, v := m.e.c, new(view)
 	m.views = append(m.views, v)
-	isFirstState := m.db.position == 0 // every node compares that with the founder's
+	isFirstState := m.db.position == 0 // any node may have to store that
 	c.Go(func() {
 		c.Sleep(c.Unit) // by then, the node has logged that it leads
 		if m.db.disk != nil && !isFirstState && !m.hasLed.Load() && !m.wasBackedUp && !m.isClosed {

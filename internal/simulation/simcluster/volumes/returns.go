@@ -5,8 +5,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorate/quorate/impl/replicated"
 	"github.com/quorate/quorate/internal/shared/leaderless"
 	"github.com/quorate/quorate/internal/simulation/simcluster"
+	"github.com/quorate/quorate/internal/simulation/simhost"
 )
 
 // situation is a way in which a node comes to its cluster with less or more than the others have. No limit excuses a run of one.
@@ -22,7 +24,8 @@ var situations = []situation{
 	{"a voter misses the first election", keepsItsIdentity, (*run).startLate},
 	{"restored voters start beside an intact one", func(mode) bool { return true }, (*run).restoreMajority},
 	{"a node is opened again with its machine", isLibrary, (*run).reopen},
-	{"the founder has loaded data", isLibrary, (*run).importData},
+	{"machines in memory create a cluster", isLibrary, (*run).foundInMemory},
+	{"machines on disk create a cluster", isLibrary, (*run).foundOnDisk},
 }
 
 // keepsItsIdentity reports whether a controller that is formatted again counts as the same voter.
@@ -191,33 +194,23 @@ func (r *run) restoreMajority() {
 
 // reopen closes nodes and opens them again in their processes, with the same Config.
 func (r *run) reopen() {
-	a := &application{run: r, logsNoFirstState: r.Random.OneIn(2)}
-	if a.logsNoFirstState { // a snapshot would replace the machine's state too
+	a, logsNoFirstState := &application{run: r}, r.Random.OneIn(2)
+	a.startMachine = func(n *simcluster.Node, _ *simhost.Process) replicated.StateMachine {
+		if n.ID == 1 && r.creating && logsNoFirstState {
+			return withoutSnapshot{new(journal)}
+		}
+		return new(journal)
+	}
+	if logsNoFirstState { // a snapshot would replace the machine's state too
 		r.plan.logBytes = 1 << 20
 	}
 	a.create()
-	if a.logsNoFirstState { // the founder needs a machine whose Snapshot works
+	if logsNoFirstState { // the founder needs a machine whose Snapshot works
 		r.WhileStopped(func() {})
 		r.Until("restart", a.allVote)
 	}
 	for range 1 + r.Random.IntN(4) {
 		r.commitSome()
 		a.reopen(simcluster.Pick(r.Random, r.Nodes...))
-	}
-}
-
-// importData creates the cluster with data in the founder's machine. A restart may or may not load them again.
-func (r *run) importData() {
-	var loaded []string
-	for range 1 + r.Random.IntN(20) {
-		loaded = append(loaded, r.nextWrite())
-	}
-	r.acknowledged = slices.Clone(loaded)
-	(&application{run: r, loaded: loaded, loadsAlways: r.Random.OneIn(2)}).create()
-	r.commitSome()
-	if r.Random.OneIn(2) {
-		restarted := simcluster.Pick(r.Random, r.Nodes...)
-		r.takeDown(restarted)
-		r.release(0, restarted)
 	}
 }
