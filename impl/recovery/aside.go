@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"path"
 	"regexp"
+	"slices"
 	"strconv"
 
 	"github.com/quorate/quorate/impl/internal/lastrun"
@@ -72,7 +73,9 @@ func (r *replica) readAside(files []asideFile) error {
 		name := path.Join(r.logDir, f.name())
 		if id, ok := snapshot.ParseFileName(f.original); ok {
 			err = part.readSnapshot(name, id)
-		} else if first, ok := r.firstOffset(f); ok {
+		} else if first, ok, failed := r.firstOffset(f); failed != nil {
+			return failed
+		} else if ok {
 			err = part.readSegment(name, first)
 		} else {
 			r.notes = append(r.notes, name+" is not used, since its first offset is unknown")
@@ -92,20 +95,27 @@ func (r *replica) readAside(files []asideFile) error {
 
 // firstOffset returns the offset at which the batches of a file begin. The first batch cannot tell that: its offset is outside
 // its checksum, and may be the very damage at which the log was cut.
-func (r *replica) firstOffset(f asideFile) (offset int64, known bool) {
+func (r *replica) firstOffset(f asideFile) (offset int64, known bool, err error) {
 	switch {
 	case f.offset >= 0:
-		return f.offset, true
+		return f.offset, true, nil
 	case f.from <= 0:
-		return segmentBase(f.original)
+		offset, known = segmentBase(f.original)
+		return offset, known, nil
 	}
 	// An earlier release named only the byte.
 	for _, run := range r.runs {
-		for _, b := range run {
-			if b.at+int64(b.size) == f.from && path.Base(b.segment.name) == f.original {
-				return b.end, true
+		for _, entry := range run {
+			hasByteBefore := entry.at < f.from && f.from <= entry.at+int64(entry.size)
+			if !hasByteBefore || path.Base(entry.segment.name) != f.original {
+				continue
 			}
+			batches, err := entry.parts(func(_, _ int64) bool { return true })
+			if i := slices.IndexFunc(batches, func(b batch) bool { return b.at+int64(b.size) == f.from }); i >= 0 {
+				return batches[i].end, true, err
+			}
+			return 0, false, err
 		}
 	}
-	return 0, false
+	return 0, false, nil
 }

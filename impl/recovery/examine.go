@@ -101,7 +101,6 @@ func (h *healer) examine(ctx context.Context) error {
 		h.deleteDownloads() // a crash may have ended a repair just after its last change
 		return nil
 	}
-	h.own.folds = true
 	if err := h.own.scan(); err != nil {
 		return err
 	}

@@ -1,7 +1,10 @@
 package recovery
 
 import (
+	"fmt"
+	"math/rand/v2"
 	"path"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -9,44 +12,141 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metadata"
+	"github.com/quorate/quorate/impl/node"
 )
 
-func TestFoldedScanListsOnlyWhatIsCompared(t *testing.T) {
+// withFoldBytes calls f with another limit of an entry. 0 lists each batch.
+func withFoldBytes[T any](limit int32, f func() T) T {
+	defer func(former int32) { foldBytes = former }(foldBytes)
+	foldBytes = limit
+	return f()
+}
+
+func noOps(count int) string { return strings.Repeat(" n", count) }
+
+func TestEntriesDoNotFollowTheNumberOfBatches(t *testing.T) {
 	const batches = 20_000
-	fsys := fs.NewDouble()
-	require.NoError(t, fs.MkdirAll(fsys, path.Join("/node", metadata.LogDir)))
-	l, _, err := log.Open(fsys, path.Join("/node", metadata.LogDir), log.Config{SegmentBytes: 1 << 19})
+	common := "e1 v20" + noOps(batches/2) + " s" + noOps(batches/2)
+	d := cluster(t, common+" +a"+noOps(batches), "e1 v20 n n |"+strings.TrimPrefix(common, "e1 v20 n n"), common+" +b"+noOps(batches))
+	// A part that a repair has cut off is one more copy.
+	segment := path.Join("n1", metadata.LogDir, segmentName(0))
+	content, err := fs.ReadFile(d, segment)
 	require.NoError(t, err)
-	for i := range batches {
-		_, err := l.AppendData(1, [][]byte{{byte(i)}}, int64(i))
-		require.NoError(t, err)
-	}
-	require.NoError(t, l.Close())
-	scan := func(folds bool) *replica {
-		r, err := openReplica(fsys, "/node", log.Config{})
-		require.NoError(t, err)
-		t.Cleanup(r.close)
-		r.folds = folds
-		require.NoError(t, r.scan())
+	require.NoError(t, fs.WriteFile(d, segment+".run-1.damaged", content))
+
+	c, err := readCopies(d, log.Config{}, "n1", "n2", "n3")
+	require.NoError(t, err)
+	defer c.close()
+	require.Len(t, c.replicas[0].cutOff, 1)
+	// Each snapshot and each fork unfolds up to two entries, whatever the length of the log.
+	perEntry := int(foldBytes) / log.HeaderSize
+	for _, r := range append(c.replicas, c.replicas[0].cutOff...) {
 		require.Len(t, r.runs, 1)
-		return r
+		require.GreaterOrEqual(t, lastOf(r.runs[0]).end, int64(batches))
+		require.Less(t, len(r.runs[0]), 5*perEntry)
 	}
-	plain, folded := scan(false), scan(true)
-	require.Len(t, plain.runs[0], batches)
-	require.Less(t, len(folded.runs[0]), 50)
+	require.EqualValues(t, batches+2, c.replicas[0].history.shared(c.replicas[2].history))
+}
 
-	served, err := damagedSource{own: folded}.Batches(t.Context(), batches-100)
-	require.NoError(t, err)
-	want, err := damagedSource{own: plain}.Batches(t.Context(), batches-100)
-	require.NoError(t, err)
-	require.Equal(t, want, served)
-
-	part := &replica{intact: intact{runs: [][]batch{plain.runs[0][5000:5003]}}}
-	require.NoError(t, folded.unfold([]*replica{folded, part}))
-	require.Less(t, len(folded.runs[0]), batches/10)
-	for _, b := range plain.runs[0][4999:5004] {
-		own := folded.batchAt(b.base)
-		own.segment = b.segment
-		require.Equal(t, b, own)
+func TestDamagedNodeServesBatchesOfAFoldedEntry(t *testing.T) {
+	d := cluster(t, "e1"+noOps(2000))
+	serve := func() []byte {
+		r, err := readReplica(d, "n1", log.Config{})
+		require.NoError(t, err)
+		defer r.close()
+		served, err := damagedSource{own: r}.Batches(t.Context(), 1900)
+		require.NoError(t, err)
+		return served
 	}
+	require.NotEmpty(t, serve())
+	require.Equal(t, withFoldBytes(0, serve), serve())
+}
+
+// drawScripts returns three copies of a log, which may lag, diverge in the same or a later epoch, and have their own snapshots.
+func drawScripts(r *rand.Rand) (scripts []string) {
+	epoch, topics := 1, 0
+	draw := func(count int) (words []string) {
+		for range count {
+			switch r.IntN(30) {
+			case 0:
+				epoch++
+				words = append(words, fmt.Sprint("e", epoch))
+			case 1, 2:
+				topics++
+				words = append(words, fmt.Sprint("+t", topics))
+			case 3:
+				words = append(words, "|")
+			default:
+				words = append(words, "n")
+			}
+		}
+		return words
+	}
+	common := draw(80)
+	for range 3 {
+		script := "e1 v20"
+		own := append([]string(nil), common[:20+r.IntN(61)]...)
+		if r.IntN(2) == 0 {
+			own = append(own, draw(r.IntN(40))...)
+		}
+		for _, word := range own {
+			script += " " + word
+			if mark := r.IntN(70); mark < 3 && word != "|" {
+				script += []string{" !", " ! s", " ! S"}[mark]
+			}
+		}
+		scripts = append(scripts, script)
+	}
+	return scripts
+}
+
+// damageSegments flips a bit in some segments.
+func damageSegments(t *testing.T, r *rand.Rand, d *fs.Double) {
+	for _, dir := range []string{"n1", "n2", "n3"} {
+		names, err := d.List(path.Join(dir, metadata.LogDir))
+		require.NoError(t, err)
+		for _, name := range names {
+			name = path.Join(dir, metadata.LogDir, name)
+			content, err := fs.ReadFile(d, name)
+			require.NoError(t, err)
+			if path.Ext(name) == ".log" && len(content) > 0 && r.IntN(4) == 0 {
+				require.NoError(t, d.Flip(name, r.Int64N(int64(len(content))), 1))
+			}
+		}
+	}
+}
+
+// A scan that lists each batch is the oracle.
+func TestFoldingChangesNoRecovery(t *testing.T) {
+	actions := map[Action]int{}
+	for seed := range uint64(300) {
+		recoverCopies := func() []any {
+			r := rand.New(rand.NewPCG(seed, 0))
+			d := cluster(t, drawScripts(r)...)
+			damageSegments(t, r, d)
+			survey, surveyErr := newSurvey(d, []string{"n1", "n2", "n3"}, nil)
+			require.NoError(t, surveyErr)
+			cfg, o := node.Config{ID: 1, Dir: "n1", FS: d, Voters: voters(1, 2, 3)}, Options{From: []string{"n2", "n3"}, AcceptLoss: true}
+			if r.IntN(2) == 0 {
+				cfg.Voters, o.Voters = voters(1), voters(1)
+			}
+			plan, err := Apply(cfg, o)
+			if err == nil {
+				actions[plan.Action]++
+			}
+			files := map[string]string{}
+			names, _ := d.List(path.Join("n1", metadata.LogDir))
+			for _, name := range names {
+				content, _ := fs.ReadFile(d, path.Join("n1", metadata.LogDir, name))
+				if isLogFile(name) {
+					files[name] = string(content)
+				}
+			}
+			return []any{survey.Rewind, survey.Source, plan, fmt.Sprint(err), files}
+		}
+		want := withFoldBytes(0, recoverCopies)
+		require.Equal(t, want, withFoldBytes(400, recoverCopies), "seed %d", seed)
+		require.Equal(t, want, recoverCopies(), "seed %d", seed)
+	}
+	require.Greater(t, min(actions[Repair], actions[Rebuild]), 30, "%v", actions)
 }

@@ -35,7 +35,7 @@ type peerError struct{ error }
 // proven returns the log that the node had, if its own data and what was fetched prove that and its machine can use it.
 func (h *healer) proven() *history {
 	all := slices.Concat([]*replica{h.own}, h.fetched, h.cutOffParts())
-	h.dir.check(h.own.unfold(all)) // after a failure, the directory stays unchanged, and the repair starts again
+	h.dir.check(align(all)) // after a failure, the directory stays unchanged, and the repair starts again
 	if whole := h.own.proven(all); whole != nil && h.canLoad(whole.latest()) {
 		return whole
 	}
