@@ -29,7 +29,7 @@ func Check(fsys fs.FS, dir string, cfg log.Config) (tail log.Recovered, err erro
 
 // CheckLog is [Check] for a caller that knows the committed offset. The directory may be missing or read-only.
 func CheckLog(fsys fs.FS, dir string, cfg log.Config, committed int64) (tail log.Recovered, err error) {
-	fsys = fs.ReadView{FS: fsys}
+	fsys, cfg.NoLookups = fs.ReadView{FS: fsys}, true
 	_, _, err = log.OpenChecked(fsys, dir, cfg, func(l *log.Log) error {
 		tail = l.Tail()
 		return cmp.Or(checkLog(l), checkRecovery(fsys, dir, l, committed, false), checkOlder(fsys, dir), errRead)

@@ -176,8 +176,8 @@ func (l *Log) CorruptAt(offset int64, reason string) *CorruptError {
 	if s := l.segmentOf(offset); s >= 0 {
 		seg := l.segments[s]
 		e.File, e.Pos = seg.name, seg.size
-		if i := seg.find(offset); i >= 0 && offset < l.end {
-			e.Pos = int64(seg.index[i].pos)
+		if seg.entryBefore(offset) >= 0 && offset < l.end {
+			e.Pos = seg.positionOf(offset)
 		}
 	}
 	return e

@@ -389,7 +389,7 @@ func (l *Log) repair(found Recovered) error {
 // rewriteTail writes the bytes above the recovery point over themselves, so that the next flush covers them (see Open).
 func (l *Log) rewriteTail(seg *segment) error {
 	pos := int64(0)
-	if i := seg.find(max(l.point.offset, 0)); i >= 0 {
+	if i := seg.entryBefore(max(l.point.offset, 0)); i >= 0 {
 		pos = int64(seg.index[i].pos)
 	}
 	buf := make([]byte, min(scanBytes, seg.size-pos))

@@ -20,6 +20,8 @@ type segment struct {
 	index []entry
 	// checksums has the CRC of each batch of index. As a field of entry, it would be padded to eight bytes.
 	checksums []uint32
+	// isThinned is set once index lacks a batch, which needs [Config].NoLookups. It always has the first and the last.
+	isThinned bool
 	// padded is the position where the padding ends. The segment has padding only if padded exceeds size.
 	padded int64
 	// fresh is set until the name of a new segment is durable.
@@ -37,8 +39,41 @@ type entry struct {
 
 // find returns the index of the batch that holds an offset of the segment.
 func (s *segment) find(offset int64) int {
+	if s.isThinned {
+		panic("a lookup in a log with Config.NoLookups")
+	}
+	return s.entryBefore(offset)
+}
+
+// entryBefore returns the last entry that begins at or before an offset, or -1.
+func (s *segment) entryBefore(offset int64) int {
 	rel := offset - s.base
 	return sort.Search(len(s.index), func(i int) bool { return int64(s.index[i].rel) > rel }) - 1
+}
+
+// positionOf returns where the batch that holds an offset of the segment begins. If a header between the entries of a thinned index
+// cannot be read, it returns an earlier batch.
+func (s *segment) positionOf(offset int64) int64 {
+	pos := int64(s.index[s.entryBefore(offset)].pos)
+	var head [HeaderSize]byte
+	for s.isThinned && readFull(s.file, head[:], pos) == nil {
+		last := int64(binary.BigEndian.Uint64(head[:])) + int64(binary.BigEndian.Uint32(head[posLastDelta:]))
+		if offset <= last {
+			break
+		}
+		pos += lengthOverhead + int64(binary.BigEndian.Uint32(head[posLength:]))
+	}
+	return pos
+}
+
+// thinnedBytes is the distance between the entries of a thinned index.
+const thinnedBytes = 64 << 10
+
+// thin drops the last entry before another is added, unless it is far from the one before it.
+func (s *segment) thin() {
+	if n := len(s.index); n >= 2 && s.index[n-1].pos-s.index[n-2].pos < thinnedBytes {
+		s.index, s.checksums, s.isThinned = s.index[:n-1], s.checksums[:n-1], true
+	}
 }
 
 // endPos returns where batch i ends in the file.

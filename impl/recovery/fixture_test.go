@@ -66,7 +66,7 @@ func recordOf(word string) []byte {
 // the dynamic voters 1, 2 and 3. "!" marks all records so far as committed, "s" takes a snapshot, and
 // "S" also starts the log there. "|" rolls the segment, and "q3" enters epoch 3 without a record. "o" makes node 1 the
 // only voter of the following epochs. Other words are records (recordOf).
-func write(t testing.TB, d *fs.Double, dir string, id int32, script string) {
+func write(t testing.TB, d fs.FS, dir string, id int32, script string) {
 	logDir := path.Join(dir, metadata.LogDir)
 	require.NoError(t, fs.MkdirAll(d, dir))
 	require.NoError(t, metaprops.Write(d, dir, metaprops.Properties{Version: 1, ClusterID: "c", NodeID: id, Directory: directoryID(id)}))

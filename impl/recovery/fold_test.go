@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"path"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -46,6 +47,57 @@ func TestEntriesDoNotFollowTheNumberOfBatches(t *testing.T) {
 		require.Less(t, len(r.runs[0]), 5*perEntry)
 	}
 	require.EqualValues(t, batches+2, c.replicas[0].history.shared(c.replicas[2].history))
+}
+
+// allocated returns the bytes that f allocates, which bound the memory that it holds.
+func allocated(f func()) int64 {
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	f()
+	runtime.ReadMemStats(&after)
+	return int64(after.TotalAlloc - before.TotalAlloc)
+}
+
+// Two logs have the same size, and one has a hundred times as many batches.
+func TestMemoryDoesNotFollowTheNumberOfBatches(t *testing.T) {
+	const batches = 100_000
+	measure := func(count, batchBytes int) (backup, recovery int64) {
+		dir, out := t.TempDir(), t.TempDir() // files in memory would count too
+		write(t, fs.OS{}, dir, 1, "e1")
+		l, _, err := log.Open(fs.OS{}, path.Join(dir, metadata.LogDir), log.Config{})
+		require.NoError(t, err)
+		for range count {
+			_, err := l.AppendData(1, [][]byte{make([]byte, batchBytes-70)}, 0)
+			require.NoError(t, err)
+		}
+		require.NoError(t, l.Close())
+		cfg := node.Config{ID: 1, Dir: dir, FS: fs.OS{}, Voters: voters(1)}
+		backup = allocated(func() { _, err = Backup(cfg, out) })
+		require.NoError(t, err)
+		recovery = allocated(func() { _, err = Apply(cfg, Options{From: []string{out}, Voters: voters(1), AcceptLoss: true}) })
+		require.NoError(t, err)
+		return backup, recovery
+	}
+	backupOfFew, recoveryOfFew := measure(batches/100, 8000)
+	backupOfMany, recoveryOfMany := measure(batches, 80)
+	t.Logf("bytes for a backup: %d and %d; for a recovery: %d and %d", backupOfFew, backupOfMany, recoveryOfFew, recoveryOfMany)
+	const perBatch = 20 // less than an entry of the log's index
+	require.Less(t, backupOfMany-backupOfFew, int64(perBatch*batches))
+	require.Less(t, recoveryOfMany-recoveryOfFew, int64(perBatch*batches))
+}
+
+func TestScanReadsABatchAboveItsBuffer(t *testing.T) {
+	d := cluster(t, "e1 n")
+	l, _, err := log.Open(d, path.Join("n1", metadata.LogDir), log.Config{})
+	require.NoError(t, err)
+	for _, size := range []int{2 * scanBytes, 1, 3 * scanBytes} {
+		_, err := l.AppendData(1, [][]byte{make([]byte, size)}, 0)
+		require.NoError(t, err)
+	}
+	require.NoError(t, l.Close())
+	c, err := verify(d, "n1")
+	require.NoError(t, err)
+	require.EqualValues(t, 5, c.End)
 }
 
 func TestDamagedNodeServesBatchesOfAFoldedEntry(t *testing.T) {

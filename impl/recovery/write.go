@@ -276,7 +276,7 @@ func (c *contents) write(d directory, r *replica) {
 // complete adds the new records to a log that holds the history, and updates r.end. Opening the log also writes the derived
 // files, which Kafka needs.
 func (c *contents) complete(r *replica) error {
-	r.config.PadBytes = 0
+	r.config.PadBytes, r.config.NoLookups = 0, true
 	l, _, err := log.Open(r.fsys, r.logDir, r.config)
 	if err != nil {
 		return err
