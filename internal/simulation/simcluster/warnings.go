@@ -37,6 +37,15 @@ func (c *Cluster) noteWarning(p *simhost.Process, line []byte) {
 	}
 }
 
+// EndImpairments follows a failed Open. That node is gone, and so never reports that it has recovered.
+func (c *Cluster) EndImpairments(p *simhost.Process) {
+	c.logMu.Lock()
+	defer c.logMu.Unlock()
+	for i := range c.warnings[p] {
+		c.warnings[p][i].lasts = ""
+	}
+}
+
 // warningsSince also returns earlier reports of impairments that last, since a node logs each only once.
 func (c *Cluster) warningsSince(p *simhost.Process, since time.Duration) (text string) {
 	c.logMu.Lock()

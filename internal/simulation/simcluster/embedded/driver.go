@@ -176,6 +176,7 @@ func (e *Program) openNode(running context.Context, cfg replicated.Config, m *ma
 		}
 		e.c.Locked(func() {
 			m.isReused = true
+			e.c.EndImpairments(m.process)
 			e.c.Counts["action: repeat a failed Open"]++
 			e.c.Logf("node %d repeats Open after: %v", cfg.ID, err)
 		})
