@@ -8,7 +8,7 @@ import (
 
 	"github.com/quorate/quorate/checker/examples/elect"
 	"github.com/quorate/quorate/checker/module"
-	"github.com/quorate/quorate/spec/bootstrap"
+	bootstrapsystem "github.com/quorate/quorate/spec/bootstrap/system"
 	"github.com/quorate/quorate/spec/kraft/catalogue"
 )
 
@@ -32,9 +32,9 @@ func TestSet(t *testing.T) {
 	}{
 		{catalogue.Module(), "commit", []module.Setting{{Name: "records", Value: "0"}, {Name: "epochs", Value: "2"}, {Name: "stand", Value: "A/A"}}, "commit epochs=2 stand=A/A records=0", ""},
 		{catalogue.Module(), "commit", []module.Setting{{Name: "epochs", Value: "2"}}, "", "commit epochs=2: candidates are listed for 1 epochs, but the model has 2"},
-		{bootstrap.Module(), "bootstrap-format", []module.Setting{{Name: "crashes", Value: "0"}, {Name: "epochs", Value: "1"}}, "bootstrap-format epochs=1 crashes=0", ""},
-		{bootstrap.Module(), "bootstrap-format", []module.Setting{{Name: "dynamic", Value: "true"}}, "bootstrap-format dynamic=true", ""},
-		{bootstrap.Module(), "bootstrap-format", []module.Setting{{Name: "dynamic", Value: "2"}}, "", "dynamic=2: want a number from 0 to 1"},
+		{bootstrapsystem.Module(), "bootstrap-format", []module.Setting{{Name: "crashes", Value: "0"}, {Name: "epochs", Value: "1"}}, "bootstrap-format epochs=1 crashes=0", ""},
+		{bootstrapsystem.Module(), "bootstrap-format", []module.Setting{{Name: "dynamic", Value: "true"}}, "bootstrap-format dynamic=true", ""},
+		{bootstrapsystem.Module(), "bootstrap-format", []module.Setting{{Name: "dynamic", Value: "2"}}, "", "dynamic=2: want a number from 0 to 1"},
 		{elect.Module(), "elect3_2", []module.Setting{{Name: "terms", Value: "1"}}, "elect3_1", ""},
 		{elect.Module(), "elect3_2", []module.Setting{{Name: "terms", Value: "9", Where: "f.toml:3"}}, "", "f.toml:3: terms=9: want a number from 1 to 4"},
 		{elect.Module(), "elect3_2", []module.Setting{{Name: "terms", Value: "9", Where: "-set terms=9"}}, "", "-set terms=9: want a number from 1 to 4"},
@@ -61,8 +61,8 @@ func TestVariants(t *testing.T) {
 		{elect.Module(), module.Variant{Mutation: "vote-twise"}, `unknown mutation "vote-twise", did you mean "vote-twice"? Known: vote-twice`},
 		{elect.Module(), module.Variant{Mutation: "vote-twice", On: "A"}, "the model has no such variant"},
 		{elect.Module(), module.Variant{DropGuard: "Vote.Once"}, "the model has no such variant"},
-		{bootstrap.Module(), module.Variant{DropGuard: "Crash.IsRunning"}, ""},
-		{bootstrap.Module(), module.Variant{DropGuard: "Crash.IsRuning"}, `unknown guard of Crash "IsRuning", did you mean "IsRunning"? Known: IsRunning`},
+		{bootstrapsystem.Module(), module.Variant{DropGuard: "Crash.IsRunning"}, ""},
+		{bootstrapsystem.Module(), module.Variant{DropGuard: "Crash.IsRuning"}, `unknown guard of Crash "IsRuning", did you mean "IsRunning"? Known: IsRunning`},
 	} {
 		_, err := c.of.Models[0].New(c.v)
 		if c.err == "" {

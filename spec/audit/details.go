@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/checker/gate"
 	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/checker/report"
-	"github.com/quorate/quorate/spec/composed"
+	composedsystem "github.com/quorate/quorate/spec/composed/system"
 	"github.com/quorate/quorate/spec/kraft/live"
 	"github.com/quorate/quorate/spec/kraft/models"
 )
@@ -46,7 +46,7 @@ func fiveSubjects(g *gate.Gate) (list runs) {
 	for _, m := range Specifications {
 		list = append(list, holding(g, modelsIn(m))...)
 	}
-	return slices.DeleteFunc(list, func(r run) bool { return len(r.Of) < len(composed.Five) })
+	return slices.DeleteFunc(list, func(r run) bool { return len(r.Of) < len(composedsystem.Five) })
 }
 
 // writeSimplifications lists what those models and the plain one omit. A sentence names its models, unless it applies to all.

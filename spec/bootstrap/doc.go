@@ -6,9 +6,9 @@
 // Read the files in this order:
 //
 //   - state.go: a [Controller] and its records.
-//   - activation.go and disk.go: the actions. Their decisions are in rules.go, and depend on one controller only.
+//   - activation.go and disk.go: the actions, each with its rules. They depend on one controller only.
 //   - properties.go: each property in a sentence. invariants.go and goals.go define them.
 //
-// The log is abstract (raft.go): election, replication and commit are each one atomic step over all controllers.
-// Package composed runs the same actions on the log of package kraft.
+// Package values stores the records, and package system has the models. Their log is abstract: election, replication and commit are
+// each one atomic step over all controllers. Package composed runs the same actions on the log of package kraft.
 package bootstrap

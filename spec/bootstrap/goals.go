@@ -6,7 +6,7 @@ import "github.com/quorate/quorate/checker/contract"
 func ReachedBy(a Action, old, now *Controller) (reached contract.Props) {
 	switch a {
 	case AppendChunk:
-		r := now.Log[now.Log.end()-1]
+		r := now.Log.Last()
 		if k := r.Kind(); k == Version || k == Whole {
 			isLegacy, isZero := r.Content() == now.Legacy, r.Content() == now.Zero.Content()
 			reached |= FromLegacy.If(isLegacy && now.Legacy != Ancient)
@@ -15,9 +15,9 @@ func ReachedBy(a Action, old, now *Controller) (reached contract.Props) {
 			reached |= FromAncient.If(r.Content() == Ancient && now.Old == Yes)
 		}
 		reached |= OpenTransactionAborted.If(r.Kind() == Abort)
-		if n := now.Log.end(); n > 1 && r.Kind() == Begin {
-			reached |= RewrittenAfterAbort.If(now.Log[n-2].Kind() == Abort)
-			for _, before := range now.Log[:n-2] {
+		if n := now.Log.End(); n > 1 && r.Kind() == Begin {
+			reached |= RewrittenAfterAbort.If(now.Log.At(n-2).Kind() == Abort)
+			for _, before := range now.Log.Records(0, n-2) {
 				reached |= RewrittenAfterAbortOnly.If(before.Kind() == Abort && before.Epoch() < now.Epoch && old.Image.Tx == No)
 			}
 		}
@@ -31,7 +31,7 @@ func ReachedBy(a Action, old, now *Controller) (reached contract.Props) {
 		reached |= StartedOnSnapshot.If(now.Up == Yes && now.Snap > 0 && now.Loaded == now.Snap && now.Image.Version != NoContent)
 		reached |= SoftwareUpgraded.If(old.Old == Yes && now.Old == No)
 	case Truncate:
-		for _, r := range old.Log[now.Log.end():old.Log.end()] {
+		for _, r := range old.Log.Records(now.Log.End(), old.Log.End()) {
 			reached |= UncommittedBootstrapLost.If(r.Content() != NoContent)
 		}
 	case DeleteZero:
@@ -45,8 +45,8 @@ func ReachedBy(a Action, old, now *Controller) (reached contract.Props) {
 	case Crash:
 		reached |= ZeroBackAfterCrash.If(old.Zero == NoZero && old.Up == Yes && now.Zero != NoZero)
 		reached |= ZeroLostByCrash.If(old.Zero != NoZero && now.Zero == NoZero)
-		reached |= EarlierZeroBack.If(now.Zero != NoZero && now.ZeroRun != noRun && now.ZeroRun < old.ZeroRun)
-		reached |= MetaLostByCrash.If(old.Meta != noRun && now.Meta == noRun)
+		reached |= EarlierZeroBack.If(now.Zero != NoZero && now.ZeroRun != NoRun && now.ZeroRun < old.ZeroRun)
+		reached |= MetaLostByCrash.If(old.Meta != NoRun && now.Meta == NoRun)
 		reached |= LegacyBackAfterCrash.If(old.Legacy == NoContent && now.Legacy != NoContent)
 	}
 	return reached

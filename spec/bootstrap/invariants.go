@@ -30,43 +30,43 @@ func CaseOf(legacy Content, zero ZeroFile) Content {
 }
 
 // Check returns the invariants that a state violates.
-func (m *machine) Check(s *State) (bad, reached contract.Props) {
+func (x *Ctx) Check(s *State) (bad, reached contract.Props) {
 	all := EffectOf(&s.Committed, s.HighWatermark)
 	inEffect := all.Stable()
 	bad |= OneBootstrap.If(all.Bootstraps > 1)
 	bad |= AllOrNothing.If(inEffect.Version != inEffect.Rest)
 	bad |= FirstData.If(all.Early)
-	bad |= VotersBeforeData.If(m.model.Dynamic && all.Bare)
-	for i := range m.model.Controllers {
+	bad |= VotersBeforeData.If(x.Dynamic && all.Bare)
+	for i := range x.Controllers {
 		c := &s.C[i]
-		bad |= m.checkFiles(c, inEffect) | m.checkLog(s, c) | m.checkProcess(s, c, inEffect)
+		bad |= x.checkFiles(c, inEffect) | x.checkLog(s, c) | x.checkProcess(s, c, inEffect)
 	}
 	return bad, 0
 }
 
 // checkFiles returns the guarantees that a controller's files violate. inEffect is the committed bootstrap.
-func (m *machine) checkFiles(c *Controller, inEffect Image) (bad contract.Props) {
-	modelFormats, isFormatting := m.model.Runs > 0, c.FormatStep != 0
+func (x *Ctx) checkFiles(c *Controller, inEffect Image) (bad contract.Props) {
+	modelFormats, isFormatting := x.Runs > 0, c.FormatStep != 0
 	if inEffect.Version == NoContent {
 		// A crash during format may also lose a zero checkpoint. That is no deletion.
 		wasDeleted := !modelFormats || c.ZeroPending == Yes && !isFormatting
 		bad |= ZeroDeletedSafe.If(c.HadZero == Yes && c.Zero == NoZero && wasDeleted)
 		bad |= LegacyDeletedSafe.If(c.HadLegacy == Yes && c.Legacy == NoContent)
 	}
-	if isFormatted := c.Meta != noRun && !isFormatting; modelFormats && isFormatted && c.Snap == 0 {
+	if isFormatted := c.Meta != NoRun && !isFormatting; modelFormats && isFormatted && c.Snap == 0 {
 		hasRecords := c.Zero == ZeroWith(OfZero) || c.Zero == ZeroWith(OfOther)
 		bad |= FormatCommit.If(!hasRecords || c.ZeroRun != c.Meta)
 	}
-	return bad | FormatWhole.If(c.Zero == Torn || c.Meta == tornMeta)
+	return bad | FormatWhole.If(c.Zero == Torn || c.Meta == TornMeta)
 }
 
 // checkLog returns the guarantees that a controller's log and snapshot violate.
-func (m *machine) checkLog(s *State, c *Controller) (bad contract.Props) {
-	end := c.Log.end()
+func (x *Ctx) checkLog(s *State, c *Controller) (bad contract.Props) {
+	end := c.Log.End()
 	bad |= TransactionClosed.If(EffectOf(&c.Log, end).Broken)
-	for i, r := range c.Log[:end] {
-		bad |= AtomicWithoutTransactions.If(!m.model.Transactions && (r.Kind() == Version || r.Kind() == Rest))
-		bad |= EpochsInOrder.If(i > 0 && r.Epoch() < c.Log[i-1].Epoch())
+	for i, r := range c.Log.Records(0, end) {
+		bad |= AtomicWithoutTransactions.If(!x.Transactions && (r.Kind() == Version || r.Kind() == Rest))
+		bad |= EpochsInOrder.If(i > 0 && r.Epoch() < c.Log.At(uint8(i-1)).Epoch())
 	}
 	if c.Snap > 0 {
 		at := EffectOf(&s.Committed, min(c.Snap, s.HighWatermark))
@@ -77,29 +77,29 @@ func (m *machine) checkLog(s *State, c *Controller) (bad contract.Props) {
 }
 
 // checkProcess returns the guarantees that a controller's state machine violates.
-func (m *machine) checkProcess(s *State, c *Controller, inEffect Image) (bad contract.Props) {
+func (x *Ctx) checkProcess(s *State, c *Controller, inEffect Image) (bad contract.Props) {
 	if c.Up == Yes {
 		if v := c.Image.Version; v != NoContent && v != inEffect.Version {
-			wroteItself := c.Leading == Yes && c.Log.Sets(c.Log.end(), v)
-			bad |= NoUncommittedReplay.If(!wroteItself && !s.Committed.Sets(s.HighWatermark, v))
+			wroteItself := c.Leading == Yes && SetsVersion(&c.Log, c.Log.End(), v)
+			bad |= NoUncommittedReplay.If(!wroteItself && !SetsVersion(&s.Committed, s.HighWatermark, v))
 		}
-		reported, known := m.Rules.Reports(c)
+		reported, known := x.Rules.Reports(c)
 		bad |= ApiUnknown.If(known != (reported != NoContent) || known && reported != inEffect.Version)
 	}
 	switch c.Phase {
 	case Active:
-		at := c.ImageAt(c.Log.end())
+		at := c.ImageAt(c.Log.End())
 		bad |= ActiveHasVersion.If(at.Tx == Yes || at.Version == NoContent)
 	case Fatal:
-		bad |= NoNeedlessFailure.If(c.ImageAt(c.Log.end()).Stable().Version != NoContent)
+		bad |= NoNeedlessFailure.If(c.ImageAt(c.Log.End()).Stable().Version != NoContent)
 		bad |= FailsOnlyOverAncient.If(c.Legacy != Ancient || c.Old == Yes)
 	}
 	return bad
 }
 
-// Sets reports whether a record below end sets the metadata.version of c.
-func (l *Log) Sets(end uint8, c Content) bool {
-	for _, r := range l[:end] {
+// SetsVersion reports whether a record of a log below end sets the metadata.version of c.
+func SetsVersion(l *Log, end uint8, c Content) bool {
+	for _, r := range l.Records(0, end) {
 		if k := r.Kind(); (k == Version || k == Whole) && r.Content() == c {
 			return true
 		}
@@ -107,8 +107,8 @@ func (l *Log) Sets(end uint8, c Content) bool {
 	return false
 }
 
-// checkStep returns the properties that the action a of controller i violates and reaches, in a step from s to t.
-func (m *machine) checkStep(a Action, args, i int, s, t *State) (bad, reached contract.Props) {
+// CheckStep returns the properties that the action a of controller i violates and reaches, in a step from s to t.
+func (x *Ctx) CheckStep(a Action, args, i int, s, t *State) (bad, reached contract.Props) {
 	old, now := &s.C[i], &t.C[i]
 	reached = ReachedBy(a, old, now)
 	if refuses := (a == Start || a == Activate) && now.Phase == Fatal; refuses {
@@ -116,7 +116,7 @@ func (m *machine) checkStep(a Action, args, i int, s, t *State) (bad, reached co
 	}
 	switch a {
 	case AppendChunk:
-		r := now.Log[now.Log.end()-1]
+		r := now.Log.Last()
 		if k := r.Kind(); k == Version || k == Whole {
 			bad |= SourceOrder.If(now.Snap == 0 && r.Content() != CaseOf(now.Legacy, now.Zero))
 		}
@@ -124,9 +124,9 @@ func (m *machine) checkStep(a Action, args, i int, s, t *State) (bad, reached co
 		bad |= Warned.If(now.hasTwoSources() && now.Warned == No && now.Up == Yes)
 		bad |= NoFalseWarning.If(now.Warned == Yes && (now.Zero.Content() == NoContent || now.Legacy == NoContent))
 	case Commit:
-		bad |= CommittedStable.If(common(&s.Committed, &t.Committed) < s.HighWatermark)
+		bad |= CommittedStable.If(CommonPrefix(&s.Committed, &t.Committed) < s.HighWatermark)
 		reached |= BootstrapCommitted.If(EffectOf(&t.Committed, t.HighWatermark).Bootstraps > EffectOf(&s.Committed, s.HighWatermark).Bootstraps)
-		reached |= OrdinaryCommitted.If(t.Committed[t.HighWatermark-1].Kind() == Ordinary)
+		reached |= OrdinaryCommitted.If(t.Committed.At(t.HighWatermark-1).Kind() == Ordinary)
 	}
 	return bad, reached
 }

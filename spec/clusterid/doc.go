@@ -6,9 +6,9 @@
 // Read the files in this order:
 //
 //   - state.go: a [Node], a [Cluster] and their records.
-//   - node.go and scan.go: the actions. The decisions of nodes and leaders are in rules.go.
+//   - node.go and scan.go: the actions of a node, each with its rules. leader.go has a leader's.
 //   - properties.go: each property in a sentence. invariants.go and goals.go define them.
 //
-// The logs of the clusters are abstract (cluster.go): each has one leader, which may be replaced by one that lacks the
-// uncommitted records. Package composed runs the same actions on the log of package kraft.
+// Package values stores the records, and package system has the models. Their logs are abstract: each cluster has one leader, which
+// may be replaced by one that lacks the uncommitted records. Package composed runs the same actions on the log of package kraft.
 package clusterid

@@ -7,15 +7,15 @@ import "github.com/quorate/quorate/checker/contract"
 func ReachedBy(a Action, arg int, old, now *Node) (reached contract.Props) {
 	switch a {
 	case Start:
-		reached |= StartedAfterFormat.If(now.Stage == Writing && now.Meta[metadataDir].Form == ByFormat && now.Meta[metadataDir].Dir > MaxDirs)
+		reached |= StartedAfterFormat.If(now.Stage == Writing && now.Meta[MetadataDir].Form == ByFormat && now.Meta[MetadataDir].Dir > MaxDirs)
 		reached |= StartRefused.If(now.Stage == Exited)
-		reached |= LearnedAtStart.If(now.Target != NoID && old.Meta[metadataDir].ID == NoID && old.Meta[dataDir].ID == NoID)
+		reached |= LearnedAtStart.If(now.Target != NoID && old.Meta[MetadataDir].ID == NoID && old.Meta[DataDir].ID == NoID)
 		reached |= LogDiscarded.If(old.hasRecords() && !now.hasRecords())
-		oneHasID := (old.Meta[metadataDir].ID == NoID) != (old.Meta[dataDir].ID == NoID)
-		reached |= CompletedAtStart.If(now.Stage == Writing && oneHasID && now.online(dataDir))
+		oneHasID := (old.Meta[MetadataDir].ID == NoID) != (old.Meta[DataDir].ID == NoID)
+		reached |= CompletedAtStart.If(now.Stage == Writing && oneHasID && now.Online(DataDir))
 	case FailMeta:
-		reached |= DirectoryWentOffline.If(arg == dataDir && now.Stage == Writing && now.Target != NoID)
-		reached |= WriteFailed.If(arg == metadataDir && now.Stage == Exited)
+		reached |= DirectoryWentOffline.If(arg == DataDir && now.Stage == Writing && now.Target != NoID)
+		reached |= WriteFailed.If(arg == MetadataDir && now.Stage == Exited)
 	case Adopt:
 		reached |= LearnedFromSnapshot.If(old.LogStart > 0 && old.SnapID != NoID)
 	case Register:
@@ -41,8 +41,8 @@ func ReachedBy(a Action, arg int, old, now *Node) (reached contract.Props) {
 // clusterGoals returns the goals that a step of a cluster reaches.
 func clusterGoals(a Action, was, c *Cluster) (reached contract.Props) {
 	if a == AppendNext {
-		n := c.Log.end()
-		reached |= TransactionAborted.If(c.Log[n-1].Kind() == Abort && ImageOf(&was.Log, 0, n-1, Image{}).ID != NoID)
+		n := c.Log.End()
+		reached |= TransactionAborted.If(c.Log.At(n-1).Kind() == Abort && ImageOf(&was.Log, 0, n-1, Image{}).ID != NoID)
 	}
 	reached |= IDDroppedByDowngrade.If(a == AdvanceHighWatermark && was.committed().ID != NoID && c.committed().ID == NoID)
 	reached |= DrawnIDLost.If(a == AdvanceHighWatermark && c.committed().ID > Drawn1)

@@ -6,7 +6,7 @@ import "github.com/quorate/quorate/checker/contract"
 
 // startTable implements the table of starts in docs/protocol/cluster-id.md row by row, independently of Ctx.decide.
 func startTable(n *Node, r2 bool, r *Rules) (fatal bool, id ID) {
-	meta, data := n.Meta[metadataDir], n.Meta[dataDir]
+	meta, data := n.Meta[MetadataDir], n.Meta[DataDir]
 	voter := n.Role == StaticVoter || n.Zero == Yes
 	if r2 && n.Role == StaticVoter {
 		voter = false
@@ -41,15 +41,15 @@ func startTable(n *Node, r2 bool, r *Rules) (fatal bool, id ID) {
 }
 
 // Check returns the invariants that a state violates.
-func (m *machine) Check(s *State) (bad, reached contract.Props) {
-	for k := range m.model.clusters() {
-		bad |= m.checkCluster(&s.K[k], k)
+func (x *Ctx) Check(s *State) (bad, reached contract.Props) {
+	for k := range x.Clusters {
+		bad |= x.checkCluster(&s.K[k], k)
 	}
-	for i := range m.model.Nodes {
+	for i := range x.Nodes {
 		n := &s.N[i]
-		bad |= m.checkNode(n)
+		bad |= x.checkNode(n)
 		if n.Mem != NoID && n.hasRecords() {
-			k := &s.K[n.Log[0].Origin()-1]
+			k := &s.K[n.Log.At(0).Origin()-1]
 			if id := k.committed().ID; id != NoID && id != n.Mem {
 				bad |= RightID
 			}
@@ -59,10 +59,10 @@ func (m *machine) Check(s *State) (bad, reached contract.Props) {
 }
 
 // checkCluster returns the invariants that the log of cluster k violates.
-func (m *machine) checkCluster(c *Cluster, k int) (bad contract.Props) {
+func (x *Ctx) checkCluster(c *Cluster, k int) (bad contract.Props) {
 	image, first := Image{}, NoID
-	for at, r := range c.Log[:c.Log.end()] {
-		bad |= UpgradeKeeps.If(r.Kind() == Upgrade && r.ID() != idOf(k))
+	for at, r := range c.Log.Records(0, c.Log.End()) {
+		bad |= UpgradeKeeps.If(r.Kind() == Upgrade && r.ID() != IDOf(k))
 		if at >= int(c.HighWatermark) {
 			continue
 		}
@@ -82,29 +82,29 @@ func (m *machine) checkCluster(c *Cluster, k int) (bad contract.Props) {
 }
 
 // checkNode returns the invariants that a node violates.
-func (m *machine) checkNode(n *Node) (bad contract.Props) {
+func (x *Ctx) checkNode(n *Node) (bad contract.Props) {
 	if n.Mem != NoID {
 		for d := range MaxDirs {
-			bad |= PersistFirst.If(n.online(d) && n.Disk[d].ID != n.Mem)
+			bad |= PersistFirst.If(n.Online(d) && n.Disk[d].ID != n.Mem)
 		}
 	}
 	bad |= SingleID.If(n.HeldSeveralIDs())
-	for _, r := range n.Log[:n.Log.end()] {
-		bad |= NoCrossing.If(r.Origin() != n.Log[0].Origin())
+	for _, r := range n.Log.Records(0, n.Log.End()) {
+		bad |= NoCrossing.If(r.Origin() != n.Log.At(0).Origin())
 		bad |= RightID.If((n.Mem == OfA || n.Mem == OfB) && ID(r.Origin()) != n.Mem)
 	}
 	if n.LogStart > 0 { // the copy that a node has fetched
 		at := ImageOf(&n.Log, 0, n.LogStart, Image{})
 		bad |= SnapshotCarriesID.If(at.ID != n.SnapID || at.Version != n.SnapVersion)
 	}
-	bad |= LeaderHasID.If(n.Stands == Yes && n.Mem == NoID && !m.model.R2)
+	bad |= LeaderHasID.If(n.Stands == Yes && n.Mem == NoID && !x.R2)
 	bad |= RegisteredAfterKnown.If(n.In == Yes && n.Mem == NoID)
 	if n.Stage == Known || n.Stage == Unknown {
-		if a, b := n.Meta[metadataDir].ID, n.Meta[dataDir].ID; n.online(metadataDir) && n.online(dataDir) && a != b {
+		if a, b := n.Meta[MetadataDir].ID, n.Meta[DataDir].ID; n.Online(MetadataDir) && n.Online(DataDir) && a != b {
 			bad |= DirectoriesAgree
 		}
-		bad |= ZeroMatches.If(n.zeroID(m.Rules) != NoID && n.Mem != n.ZeroID)
-		bad |= RunsWithMetadata.If(!n.online(metadataDir))
+		bad |= ZeroMatches.If(n.zeroID(x.Rules) != NoID && n.Mem != n.ZeroID)
+		bad |= RunsWithMetadata.If(!n.Online(MetadataDir))
 	}
 	bad |= VoteMemory.If(n.Role == StaticVoter && n.Lost == Yes && n.Stands == Yes)
 	bad |= NewDirectoryNoVoter.If(n.Role != StaticVoter && n.Lost == Yes && n.Stands == Yes && n.Voter == No)
@@ -116,50 +116,50 @@ func onlyNotesRefusal(old, now Node) bool {
 	return old == now
 }
 
-// checkStep returns the properties that the action a of process p violates and reaches, in a step from s to t.
-func (m *machine) checkStep(a Action, arg, p int, s, t *State) (bad, reached contract.Props) {
-	if p >= m.model.Nodes {
-		reached = clusterGoals(a, &s.K[p-m.model.Nodes], &t.K[p-m.model.Nodes])
+// CheckStep returns the properties that the action a of process p violates and reaches, in a step from s to t.
+func (x *Ctx) CheckStep(a Action, arg, p int, s, t *State) (bad, reached contract.Props) {
+	if p >= x.Nodes {
+		reached = clusterGoals(a, &s.K[p-x.Nodes], &t.K[p-x.Nodes])
 		return bad, reached
 	}
 	old, now := &s.N[p], &t.N[p]
 	for d := range MaxDirs {
-		if x, y := old.Meta[d], now.Meta[d]; x.usable() && y.usable() && x.Dir != y.Dir && a != Format && a != Crash {
+		if x, y := old.Meta[d], now.Meta[d]; x.Usable() && y.Usable() && x.Dir != y.Dir && a != Format && a != Crash {
 			bad |= DirectoryIDStable
 		}
-		if y := now.Meta[d]; y.usable() && (a == Format || !old.Meta[d].usable()) {
+		if y := now.Meta[d]; y.Usable() && (a == Format || !old.Meta[d].Usable()) {
 			bad |= DirectoryIDUnique.If(y.Dir == 0 || y.Dir == old.Meta[d].Dir || y.Dir == old.Meta[1-d].Dir || y.Dir == now.Meta[1-d].Dir)
 		}
 	}
 	reached = ReachedBy(a, arg, old, now)
 	switch a {
 	case Start:
-		fatal, id := startTable(old, m.model.R2, m.Rules)
+		fatal, id := startTable(old, x.R2, x.Rules)
 		bad |= StartTable.If(fatal != (now.Stage == Exited) || !fatal && now.Target != id)
 		taken := now.Target
-		isFromLog := taken != NoID && taken != now.Meta[metadataDir].ID && taken != now.Meta[dataDir].ID
-		bad |= CommittedOnly.If(isFromLog && old.hasRecords() && !s.K[old.Log[0].Origin()-1].everCommitted(taken))
+		isFromLog := taken != NoID && taken != now.Meta[MetadataDir].ID && taken != now.Meta[DataDir].ID
+		bad |= CommittedOnly.If(isFromLog && old.hasRecords() && !s.K[old.Log.At(0).Origin()-1].everCommitted(taken))
 	case WriteMeta:
-		bad |= BootstrapNeedsFormat.If(old.Meta[arg].Form == Missing && (old.Role == StaticVoter && !m.model.R2 || old.Zero == Yes))
+		bad |= BootstrapNeedsFormat.If(old.Meta[arg].Form == Missing && (old.Role == StaticVoter && !x.R2 || old.Zero == Yes))
 	case Fetch:
-		asked, own := m.Rules.RequestID(now), s.own(arg)
+		asked, own := x.Rules.RequestID(now), s.Own(arg)
 		served := now.Stage == old.Stage && (now.Log != old.Log || now.HighWatermark != old.HighWatermark || now.Leader != old.Leader)
 		bad |= Reject.If(served && asked != NoID && own != NoID && asked != own)
 		bad |= RefusalChangesNothing.If(old.Mem != NoID && own != NoID && old.Mem != own && !onlyNotesRefusal(*old, *now))
-		bad |= NoForget.If(now.Stage == Known && asked != now.Mem || asked == NoID && old.Disk[metadataDir].ID != NoID && now.Stage != Exited)
+		bad |= NoForget.If(now.Stage == Known && asked != now.Mem || asked == NoID && old.Disk[MetadataDir].ID != NoID && now.Stage != Exited)
 		if c := &s.K[arg]; old.Stage == Known && now.Log != old.Log {
-			bad |= FetchKeepsCommitted.If(common(&now.Log, &c.Log) < min(common(&old.Log, &c.Log), c.HighWatermark))
+			bad |= FetchKeepsCommitted.If(CommonPrefix(&now.Log, &c.Log) < min(CommonPrefix(&old.Log, &c.Log), c.HighWatermark))
 		}
 		reached |= RejectedByOther.If(now.Rejected == Yes && old.Rejected == No)
-		reached |= LogTruncated.If(now.Leader == old.Leader && now.Log.end() < old.Log.end())
-		reached |= LogDiscarded.If(now.Leader != old.Leader && now.Log.end() < old.Log.end())
+		reached |= LogTruncated.If(now.Leader == old.Leader && now.Log.End() < old.Log.End())
+		reached |= LogDiscarded.If(now.Leader != old.Leader && now.Log.End() < old.Log.End())
 	case Adopt:
 		source := &s.K[s.sourceOfID(p, arg)]
 		bad |= CommittedOnly.If(!source.everCommitted(now.Target))
-		reached |= adoptionGoals(old, source, arg > 0) | LeaderDrewID.If(arg == 0 && s.leads(p) >= 0 && now.Target >= Drawn1)
+		reached |= adoptionGoals(old, source, arg > 0) | LeaderDrewID.If(arg == 0 && s.Leads(p) >= 0 && now.Target >= Drawn1)
 	case Register:
-		reached |= JoinedOther.If(old.Leader == 2 && old.Endpoints == atB && s.Moves > 0)
-		if own := s.own(int(old.Leader) - 1); old.Mem != own {
+		reached |= JoinedOther.If(old.Leader == 2 && old.Endpoints == With(0, 1) && s.Moves > 0)
+		if own := s.Own(int(old.Leader) - 1); old.Mem != own {
 			bad |= Reject
 		}
 	case AutoJoin:
@@ -176,7 +176,7 @@ func (s *State) sourceOfID(p, scanned int) int {
 	if scanned > 0 {
 		return scanned - 1
 	}
-	if k := s.leads(p); k >= 0 {
+	if k := s.Leads(p); k >= 0 {
 		return k
 	}
 	return int(s.N[p].Leader) - 1

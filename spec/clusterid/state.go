@@ -1,19 +1,16 @@
 package clusterid
 
-import "fmt"
-
 // Bounds of a state.
 const (
 	MaxClusters = 2
 	MaxNodes    = 2
 	MaxDirs     = 2
-	MaxLog      = 16
 )
 
 // The directories of a node.
 const (
-	metadataDir = 0
-	dataDir     = 1
+	MetadataDir = 0
+	DataDir     = 1
 )
 
 // Flag is a field that is either Yes or No. It is a number, because states are packed and stored as numbers.
@@ -25,35 +22,8 @@ const (
 	Yes
 )
 
-// Set is a set of clusters, directories or cluster ids. model_pack.go has its operations.
-type Set = uint8
-
-// ID is a cluster id.
-type ID uint8
-
-// Values of ID. OfA is the id that this cluster was formatted with, and OfB that of another cluster. The others are
-// drawn at random by leaders of revision 2, each by one leader.
-const (
-	NoID ID = iota
-	OfA
-	OfB
-	Drawn1
-	Drawn2
-	Drawn3
-	Drawn4
-)
-
-var idNames = [...]string{"-", "A", "B"}
-
-func (i ID) String() string {
-	if i >= Drawn1 {
-		return fmt.Sprintf("G%d", i-Drawn1+1)
-	}
-	return idNames[i]
-}
-
-// idOf returns the id that cluster k was formatted with.
-func idOf(k int) ID { return ID(k + 1) }
+// IDOf returns the id that cluster k was formatted with.
+func IDOf(k int) ID { return ID(k + 1) }
 
 // Form is the state of a directory's meta.properties.
 type Form uint8
@@ -70,8 +40,6 @@ const (
 	ByNode
 )
 
-var formNames = [...]string{"missing", "unreadable", "version 0 without id", "version 1 without id", "V1", "V2"}
-
 // Meta is a directory's meta.properties: its form, cluster id and directory id.
 type Meta struct {
 	Form Form
@@ -79,60 +47,8 @@ type Meta struct {
 	Dir  uint8
 }
 
-// usable reports whether the file can be read.
-func (m Meta) usable() bool { return m.Form == ByFormat || m.Form == ByNode }
-
-// Kind is the type of a record.
-type Kind uint8
-
-// Kinds of records. Begin, End and Abort mark a transaction (KIP-868).
-const (
-	NoRecord Kind = iota
-	LeaderChange
-	Begin
-	End
-	Abort
-	// Version is a metadata.version that does not support ClusterIdRecord. NewVersion supports it.
-	Version
-	NewVersion
-	// ClusterID is the ClusterIdRecord. Upgrade is a NewVersion followed by a ClusterIdRecord in one batch.
-	ClusterID
-	Upgrade
-	// Downgrade returns to a Version and drops the id.
-	Downgrade
-)
-
-var kindNames = [...]string{"", "L", "begin", "end", "abort", "version", "new-version", "id", "upgrade", "downgrade"}
-
-// Record is a record of the log. It has a Kind, an Epoch, perhaps an ID, and as a ghost its Origin: the number, from 1,
-// of the cluster that wrote it. See [NewRecord].
-type Record uint16
-
-// Log holds the records from offset 0. Entries after the end are zero.
-type Log [MaxLog]Record
-
-func (l *Log) end() uint8 {
-	n := uint8(0)
-	for n < MaxLog && l[n] != 0 {
-		n++
-	}
-	return n
-}
-
-func (l *Log) lastEpoch() uint8 {
-	if n := l.end(); n > 0 {
-		return l[n-1].Epoch()
-	}
-	return 0
-}
-
-func common(a, b *Log) uint8 {
-	n := uint8(0)
-	for n < MaxLog && a[n] == b[n] && a[n] != 0 {
-		n++
-	}
-	return n
-}
+// Usable reports whether the file can be read.
+func (m Meta) Usable() bool { return m.Form == ByFormat || m.Form == ByNode }
 
 // Support says whether there is a metadata.version, and whether it supports cluster ids.
 type Support = uint8
@@ -193,7 +109,7 @@ func (m *Image) apply(r Record) {
 // ImageOf replays the records in [from, to) on top of a snapshot.
 func ImageOf(l *Log, from, to uint8, snapshot Image) Image {
 	m := snapshot
-	for _, r := range l[from:max(from, to)] {
+	for _, r := range l.Records(from, to) {
 		m.apply(r)
 	}
 	return m
@@ -240,9 +156,9 @@ const (
 	DynamicVoter
 )
 
-var roleNames = [...]string{"broker", "observer controller", "static voter", "dynamic voter"}
-
-func (r Role) String() string { return roleNames[r] }
+func (r Role) String() string {
+	return [...]string{"broker", "observer controller", "static voter", "dynamic voter"}[r]
+}
 
 // Stage is a process's progress through startup.
 type Stage uint8
@@ -257,9 +173,9 @@ const (
 	Exited
 )
 
-var stageNames = [...]string{"down", "writing", "unknown", "known", "exited"}
-
-func (s Stage) String() string { return stageNames[s] }
+func (s Stage) String() string {
+	return [...]string{"down", "writing", "unknown", "known", "exited"}[s]
+}
 
 // Node is a broker or a controller: its disks, its configuration, its memory, and ghosts, which only properties read.
 type Node struct {
@@ -326,14 +242,14 @@ type State struct {
 	// failure is a failed write.
 	Crashes, Moves, Losses, Failures, Upgrades, Snapshots uint8
 	// Unused makes the size a multiple of 8.
-	Unused [pad]uint8
+	Unused [2]uint8
 }
 
 // hasRecords reports whether the node has a log or a snapshot.
-func (n *Node) hasRecords() bool { return n.Log[0].Kind() != NoRecord }
+func (n *Node) hasRecords() bool { return n.Log.At(0).Kind() != NoRecord }
 
-// image returns the effect of the node's records up to an offset.
-func (n *Node) image(l *Log, to uint8) Image {
+// Image returns the effect of the node's records up to an offset.
+func (n *Node) Image(l *Log, to uint8) Image {
 	return ImageOf(l, n.LogStart, to, Image{Version: n.SnapVersion, ID: n.SnapID})
 }
 
@@ -343,7 +259,7 @@ func (c *Cluster) committed() Image { return ImageOf(&c.Log, 0, c.HighWatermark,
 // everCommitted reports whether a cluster has ever committed an id, excluding aborted and open transactions.
 func (c *Cluster) everCommitted(id ID) bool {
 	m := Image{}
-	for _, r := range c.Log[:c.HighWatermark] {
+	for _, r := range c.Log.Records(0, c.HighWatermark) {
 		m.apply(r)
 		if m.Stable().ID == id {
 			return true
@@ -352,10 +268,42 @@ func (c *Cluster) everCommitted(id ID) bool {
 	return false
 }
 
-// online reports whether a directory is in use.
-func (n *Node) online(d int) bool {
-	return !has(n.Offline, d) && (n.Meta[d].usable() || n.Meta[d].Form == Missing)
+// Online reports whether a directory is in use.
+func (n *Node) Online(d int) bool {
+	return !Has(n.Offline, d) && (n.Meta[d].Usable() || n.Meta[d].Form == Missing)
 }
 
 // running reports whether the node's process is running.
 func (n *Node) running() bool { return n.Stage != Down && n.Stage != Exited }
+
+// NoteStored adds an id to those that the node's disks have held.
+func (n *Node) NoteStored(id ID) {
+	if id != NoID {
+		n.Ever = With(n.Ever, int(id))
+	}
+}
+
+// HeldSeveralIDs reports whether the node's current disks have held more than one cluster id, even one after the other.
+func (n *Node) HeldSeveralIDs() bool { return Size(n.Ever) > 1 }
+
+// Own returns the id of a cluster's leader.
+func (s *State) Own(k int) ID {
+	switch l := s.K[k].Leader; l {
+	case External:
+		return IDOf(k)
+	case Nobody:
+		return NoID
+	default:
+		return s.N[l-1].Mem
+	}
+}
+
+// Leads returns the cluster that a node leads, or -1.
+func (s *State) Leads(i int) int {
+	for k := range s.K {
+		if s.K[k].Leader == uint8(i+1) {
+			return k
+		}
+	}
+	return -1
+}

@@ -10,27 +10,27 @@ import (
 // This file defines the goals that properties.go lists. scan.go has those that depend on a response.
 
 // goals returns the goals that a step reaches.
-func (s *System) goals(a Action, old, now *Process) contract.Props {
+func (x *Ctx) goals(a Action, old, now *Process) contract.Props {
 	reached := CommittedByLaterEpoch.If(commitsEarlierEpoch(old, now))
-	if s.model.Bootstraps {
+	if x.Bootstraps {
 		reached |= bootstrapGoals(a, old, now)
 	}
-	if s.model.ClusterID && now.Node.Role == clusterid.Broker {
+	if x.ClusterID && now.Node.Role == clusterid.Broker {
 		reached |= brokerGoals(old, now)
 	}
 	switch a {
 	case Action(kraft.ActionBecomeLeader):
 		reached |= NewcomerLeads.If(now.Node.Role == clusterid.Observer && now.Node.Disk[0].Form == clusterid.ByNode)
 	case Action(kraft.ActionHandleFetchResponse):
-		reached |= JoinedOtherCluster.If(s.hasOtherID(now) && now.Log.End() > 0)
+		reached |= JoinedOtherCluster.If(x.hasOtherID(now) && now.Log.End() > 0)
 	case Format:
 		reached |= VoterKeptLog.If(now.In(now.Voters))
 	case Action(kraft.ActionTakeSnapshot):
 		reached |= SnapshotBelowEnd.If(now.Snapshots.Latest().End < now.Log.End() && now.HighWatermark < now.Log.End())
 	case DeleteZero:
-		reached |= ZeroSuperseded.If(now.Controller.Zero == bootstrap.NoZero && now.latest().End > 0)
+		reached |= ZeroSuperseded.If(now.Controller.Zero == bootstrap.NoZero && now.Latest().End > 0)
 	case Adopt:
-		reached |= LearnedDrawnID.If(now.Node.Target > clusterid.Drawn1) | s.adoptionGoals(old)
+		reached |= LearnedDrawnID.If(now.Node.Target > clusterid.Drawn1) | x.adoptionGoals(old)
 	}
 	return reached
 }
@@ -47,7 +47,7 @@ func bootstrapGoals(a Action, old, now *Process) (reached contract.Props) {
 	fetched := a == Action(kraft.ActionHandleFetchResponse) && now.Role != kraft.Down
 	if fetched && now.Log.End() < old.Log.End() && now.LogStart == old.LogStart {
 		l := metadata(&old.Log)
-		for _, r := range l[now.Log.End():old.Log.End()] {
+		for _, r := range l.Records(uint8(now.Log.End()), uint8(old.Log.End())) {
 			reached |= BootstrapCut.If(r.Content() != bootstrap.NoContent)
 		}
 		reached |= OpenTransactionCut.If(bootstrap.EffectOf(&l, uint8(old.Log.End())).Tx == bootstrap.Yes)
@@ -64,20 +64,20 @@ func brokerGoals(old, now *Process) contract.Props {
 	changesLeader := old.Role == kraft.Follower && now.Role == kraft.Follower && now.Election.Epoch > old.Election.Epoch
 	reached := FollowedAnotherLeader.If(changesLeader && now.Node.Mem != clusterid.NoID)
 	if now.Node.Stage == clusterid.Unknown {
-		committed, received := now.contents(now.known()), now.contents(uint8(now.Log.End()))
+		committed, received := now.Contents(now.Known()), now.Contents(uint8(now.Log.End()))
 		reached |= IDSeenUncommitted.If(committed.ID == clusterid.NoID && received.ID != clusterid.NoID)
 	}
 	return reached
 }
 
 // adoptionGoals returns the goals that say where a process has found the id that it is about to adopt.
-func (s *System) adoptionGoals(p *Process) (reached contract.Props) {
-	if s.scans(p) {
+func (x *Ctx) adoptionGoals(p *Process) (reached contract.Props) {
+	if x.Scans(p) {
 		return p.Scan.Goals
 	}
-	fromSnapshot := p.LogStart > 0 && p.latest().ID != clusterid.NoID
+	fromSnapshot := p.LogStart > 0 && p.Latest().ID != clusterid.NoID
 	reached |= LearnedFromSnapshot.If(fromSnapshot && p.Node.Mem == clusterid.NoID)
-	reached |= LearnedFromBootstrap.If(s.model.Bootstraps && p.LogStart == 0)
+	reached |= LearnedFromBootstrap.If(x.Bootstraps && p.LogStart == 0)
 	reached |= FiveMet.If(fromSnapshot && ledAfterBootstrap(&p.Log))
 	return reached
 }
@@ -86,8 +86,8 @@ func (s *System) adoptionGoals(p *Process) (reached contract.Props) {
 func ledAfterBootstrap(l *kraft.Log) bool {
 	var begun, led kraft.Epoch
 	for _, run := range l.Runs() {
-		switch r := recordIn(run); {
-		case r.hasBootstrapVersion():
+		switch r := RecordIn(run); {
+		case hasBootstrapVersion(r):
 			begun = run.Epoch
 		case r.Kind == kraft.LeaderChange:
 			led = run.Epoch

@@ -7,52 +7,53 @@ import (
 
 // This file has the steps of an operator who follows the advice of a node without a cluster id.
 
-// operate emits the operator's steps at a node.
-func (s *System) operate(p *Process, out *stepList) {
+// operate runs an action of the operator at a node. One that looks for its id may be formatted. One that has exited has a log but
+// no id, so the operator sets that log aside, or asks a peer whether the node is a voter.
+func (x *Ctx) operate(a Action, p *Process, peer int, out *Outbox) bool {
+	hasExited := p.Node.Stage == clusterid.Exited
 	switch {
-	case p.Node.Stage == clusterid.Unknown && p.Earlier == NotEarlier:
-		s.format(p, out)
-	case p.Node.Stage == clusterid.Exited: // it has a log but no id
-		s.setAside(p, out)
-		for peer := range s.model.Size() {
-			if peer != p.ID.Index() && s.model.answersAtAddress(peer) {
-				question := kraft.Msg{Src: p.ID, Dst: kraft.ID(peer + 1)}
-				s.send(p, DescribeQuorum, peer, &Msg{Msg: question, Purpose: ForOperator}, out)
-			}
-		}
+	case a == Format:
+		return p.Node.Stage == clusterid.Unknown && p.Earlier == NotEarlier && x.format(p)
+	case a == SetAside:
+		return hasExited && x.setAside(p)
+	case hasExited:
+		out.send(Msg{Msg: kraft.Msg{Src: p.ID, Dst: kraft.ID(peer + 1)}, Purpose: ForOperator})
 	}
+	return hasExited
 }
 
-// describeQuorum handles the operator's question. If a leader lists the node as a voter, the operator formats it.
-func (s *System) describeQuorum(p *Process, m *Msg, out *stepList) {
-	switch {
-	case m.Response:
-		s.format(p, out)
-	case p.Role == kraft.Leader && (p.Voters.Has(m.Src) || s.rules.FormatsAnyLog):
-		answer := kraft.Msg{Src: p.ID, Dst: m.Src, Response: true}
-		s.send(p, DescribeQuorum, m.Src.Index(), &Msg{Msg: answer, Purpose: ForOperator}, out)
+// listVoter makes a leader answer that question, if it lists the node as a voter. The operator then formats the node.
+func (x *Ctx) listVoter(p *Process, m *Msg, out *Outbox) bool {
+	if p.Role != kraft.Leader || !p.Voters.Has(m.Src) && !x.Rules.FormatsAnyLog {
+		return false
 	}
+	out.send(Msg{Msg: kraft.Msg{Src: p.ID, Dst: m.Src, Response: true}, Purpose: ForOperator})
+	return true
 }
+
+// formatsAnyLog lets an operator format a node with a log, although the quorum does not list it as a voter.
+//
+//spec:rule
+const formatsAnyLog = false
 
 // format gives a node the id of this cluster, and starts it again. It keeps its directory ids and any log.
-func (s *System) format(p *Process, out *stepList) {
-	next := *p
-	s.ids.Crash(&next.Node, 0)
+func (x *Ctx) format(p *Process) bool {
+	was := p.Node.Meta
+	x.Node.Crash(&p.Node, 0)
 	for d := range clusterid.MaxDirs {
-		meta := clusterid.Meta{Form: clusterid.ByFormat, ID: clusterid.OfA, Dir: p.Node.Meta[d].Dir}
-		next.Node.Meta[d], next.Node.Disk[d] = meta, meta
+		meta := clusterid.Meta{Form: clusterid.ByFormat, ID: clusterid.OfA, Dir: was[d].Dir}
+		p.Node.Meta[d], p.Node.Disk[d] = meta, meta
 	}
-	s.restartNode(&next)
-	s.add(p, &next, Format, 0, out)
+	x.restartNode(p)
+	return true
 }
 
 // setAside empties the metadata directory, and starts the node again. It gets a new directory id, so this is safe even
 // if the operator has asked a stale leader, and the node is a voter after all.
-func (s *System) setAside(p *Process, out *stepList) {
-	next := *p
-	s.discard(&next)
-	next.NewDirectory = s.model.Dynamic()
-	s.ids.LoseDirectory(&next.Node, 0)
-	s.restartNode(&next)
-	s.add(p, &next, SetAside, 0, out)
+func (x *Ctx) setAside(p *Process) bool {
+	x.discard(p)
+	p.NewDirectory = x.Replica.Dynamic
+	x.Node.LoseDirectory(&p.Node, 0)
+	x.restartNode(p)
+	return true
 }

@@ -23,11 +23,11 @@ type Scan struct {
 
 // sendScan makes a scanning node ask a controller for the next records, or the next part of a snapshot. The request names
 // no cluster, and its sender is replica -1. So a leader does not count it, and has nothing to add to its voters.
-func (s *System) sendScan(p *Process, peer int) bool {
-	if !s.require(SendScan, sameConnection, p.Peer == 0 || p.Peer == connectionTo(peer)) {
+func (x *Ctx) sendScan(p *Process, peer int, out *Outbox) bool {
+	if !x.Require(SendScan, SameConnection, p.Peer == 0 || p.Peer == ConnectionTo(peer)) {
 		return false
 	}
-	m := Msg{Purpose: ForScan, Anonymous: s.rules.ScansAnonymously}
+	m := Msg{Purpose: ForScan, Anonymous: x.Rules.ScansAnonymously}
 	m.Src, m.NewDirectory = p.ID, p.NewDirectory
 	if at := &p.Scan; at.Snapshot.End > 0 {
 		m.Kind = kraft.FetchSnapshot
@@ -36,9 +36,14 @@ func (s *System) sendScan(p *Process, peer int) bool {
 		m.Kind = kraft.Fetch
 		m.Offset, m.LastEpoch = kraft.Offset(at.Next), at.LastEpoch
 	}
-	s.sendTo(peer, m)
+	x.sendTo(peer, m, out)
 	return true
 }
+
+// scansAnonymously makes a node that looks for its id fetch as replica -1.
+//
+//spec:rule
+const scansAnonymously = true
 
 // beforeHandler gives a scan's request the epoch of its receiver. How the node has learned that epoch is not modelled.
 func (p *Process) beforeHandler(m *Msg) {
@@ -56,45 +61,45 @@ func (p *Process) afterHandler(m *Msg, handled *kraft.Replica) {
 
 // read makes a scanning node handle a response. It keeps the effect of the records in memory and stores none of them,
 // since they may be another cluster's. After an error or a divergence it begins again.
-func (s *System) read(p *Process, m *Msg) bool {
-	s.sometimes(ReadOtherCluster.If(m.Elsewhere))
-	p.Peer = s.connectionOf(m)
+func (x *Ctx) read(p *Process, m *Msg, out *Outbox) bool {
+	out.sometimes(ReadOtherCluster.If(m.Elsewhere))
+	p.Peer = x.connectionOf(m)
 	switch at := &p.Scan; {
 	case m.Error != kraft.NoErrorCode || m.Diverging:
-		s.endScan(p)
+		x.endScan(p)
 	case m.Kind == kraft.FetchSnapshot:
-		s.readSnapshot(at, m)
+		x.readSnapshot(at, m)
 	case m.Snapshot.End > 0:
 		at.Snapshot = m.Snapshot
 	default:
-		s.readRecords(at, m)
+		x.readRecords(at, m, out)
 	}
 	return true
 }
 
 // readRecords reads the committed records of a response. The next request asks for the others again.
-func (s *System) readRecords(at *Scan, m *Msg) {
+func (x *Ctx) readRecords(at *Scan, m *Msg, out *Outbox) {
 	records := ids(&m.Records)
 	for i := range m.Records.End() {
 		base := int64(m.Offset + i)
-		batch := clusterid.Batch{Base: base, End: base + 1, HighWatermark: int64(m.HighWatermark), Records: records[i : i+1]}
-		if s.ids.ReadBatch(&at.Scan, batch) {
+		batch := clusterid.Batch{Base: base, End: base + 1, HighWatermark: int64(m.HighWatermark), Records: records.Records(uint8(i), uint8(i)+1)}
+		if x.Node.ReadBatch(&at.Scan, batch) {
 			at.LastEpoch = m.Records.At(i).Epoch
-			at.Goals = LearnedFromBootstrap.If(s.model.Bootstraps)
+			at.Goals = LearnedFromBootstrap.If(x.Bootstraps)
 		} else {
-			s.sometimes(IDSeenUncommitted.If(records[i].ID() != clusterid.NoID))
+			out.sometimes(IDSeenUncommitted.If(records.At(uint8(i)).ID() != clusterid.NoID))
 		}
 	}
 }
 
 // readSnapshot reads a part of a snapshot. The contents travel with the last one.
-func (s *System) readSnapshot(at *Scan, m *Msg) {
+func (x *Ctx) readSnapshot(at *Scan, m *Msg) {
 	at.Position += m.Bytes
 	if at.Position < m.Size {
 		return
 	}
 	at.Snapshot, at.Position = kraft.Snapshot{}, 0
-	if s.ids.ReadSnapshot(&at.Scan, int64(m.Snapshot.End), clusterid.Image{Version: m.Contents.KnowsID, ID: m.Contents.ID}) {
+	if x.Node.ReadSnapshot(&at.Scan, int64(m.Snapshot.End), clusterid.Image{Version: m.Contents.KnowsID, ID: m.Contents.ID}) {
 		at.LastEpoch = m.Snapshot.Epoch
 		at.Goals = LearnedFromSnapshot | FiveMet.If(ledAfterBootstrap(&m.Records))
 	}
@@ -102,9 +107,9 @@ func (s *System) readSnapshot(at *Scan, m *Msg) {
 
 // adoptScanned ends a scan that has found a cluster id, once its transaction has ended: the next leader may abort an open one. It ignores
 // the id that the leader gives as its own. The node then stores the id, and starts its replica with an empty log.
-func (s *System) adoptScanned(p *Process) bool {
-	mayJoin := s.ids.MayJoinQuorum(int32(s.model.nodeID(p.ID)), s.staticVoters(p))
-	if !s.require(Adopt, notStaticVoter, mayJoin) || !s.ids.AdoptScanned(&p.Node, &p.Scan.Scan, s.claimedID(p)) {
+func (x *Ctx) adoptScanned(p *Process) bool {
+	mayJoin := x.Node.MayJoinQuorum(int32(x.nodeID(p.ID)), x.staticVoters(p))
+	if !x.Require(Adopt, NotStaticVoter, mayJoin) || !x.Node.AdoptScanned(&p.Node, &p.Scan.Scan, x.claimedID(p)) {
 		return false
 	}
 	p.Scan, p.Peer = Scan{}, 0
@@ -113,18 +118,18 @@ func (s *System) adoptScanned(p *Process) bool {
 
 // disconnect makes a scanning node lose its connection, for example because its peer has crashed. That ends the scan, since the next
 // connection may lead to another cluster, even at the same address.
-func (s *System) disconnect(p *Process) bool {
-	if !s.require(Disconnect, isConnected, p.Peer != 0) {
+func (x *Ctx) disconnect(p *Process) bool {
+	if !x.Require(Disconnect, IsConnected, p.Peer != 0) {
 		return false
 	}
-	s.endScan(p)
+	x.endScan(p)
 	return true
 }
 
 // endScan closes the connection of a scan, and forgets all that was read over it.
-func (s *System) endScan(p *Process) {
+func (x *Ctx) endScan(p *Process) {
 	p.Peer = 0
-	s.ids.Disconnect(&p.Scan.Scan)
+	x.Node.Disconnect(&p.Scan.Scan)
 	if p.Scan.Next == 0 {
 		p.Scan = Scan{}
 	}

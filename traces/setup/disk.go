@@ -110,7 +110,7 @@ func (v *validator) beginFormat(_ *node, s *state, e *event.Event) {
 // formatStep validates a disk step of the format command, and the order of these steps.
 func (v *validator) formatStep(_ *node, s *state, e *event.Event) {
 	need(s.c.FormatStep != 0, "no format command is in progress")
-	next := v.rules.Bootstrap.FormatSteps[s.c.FormatStep-1].String()
+	next := v.rules.Bootstrap.FormatSteps()[s.c.FormatStep-1].String()
 	need(next == e.Action, "the next step of format is %s", next)
 	_, ok := v.boot.FormatStep(&s.c)
 	v.enabled(e, ok)

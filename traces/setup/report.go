@@ -161,7 +161,7 @@ func (v *validator) describe(s *state) string {
 		add("directory %d %s", i, text)
 	}
 	if s.c.FormatStep > 0 {
-		add("format is to %s", v.rules.Bootstrap.FormatSteps[s.c.FormatStep-1])
+		add("format is to %s", v.rules.Bootstrap.FormatSteps()[s.c.FormatStep-1])
 	}
 	if s.c.Up == 1 {
 		add("%s", s.c.Phase)

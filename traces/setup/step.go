@@ -55,7 +55,7 @@ func (v *validator) actions() map[string]map[string]action {
 		"TakeSnapshot": v.takeSnapshot, "InstallSnapshot": v.installSnapshot, "DeleteZero": v.deleteZero, "DeleteLegacy": v.deleteLegacy,
 		"BeginFormat": v.beginFormat,
 	}
-	for _, a := range v.rules.Bootstrap.FormatSteps {
+	for _, a := range v.rules.Bootstrap.FormatSteps() {
 		format[a.String()] = v.formatStep
 	}
 	return map[string]map[string]action{
@@ -83,9 +83,9 @@ func (v *validator) enabled(e *event.Event, taken bool) {
 	need(v.refused.Guard != 0, "%s changes nothing", e.Action)
 	name, action := "", ""
 	if e.Concern == event.Bootstrap {
-		name, action = bootstrap.GuardName(v.refused.Guard), bootstrap.Action(v.refused.Action).String()
+		name, action = bootstrap.GuardNames()[v.refused.Guard], bootstrap.Action(v.refused.Action).String()
 	} else {
-		name, action = clusterid.GuardName(v.refused.Guard), clusterid.Action(v.refused.Action).String()
+		name, action = clusterid.GuardNames()[v.refused.Guard], clusterid.Action(v.refused.Action).String()
 	}
 	r := because("%s is not enabled: guard %s is false", action, name)
 	r.guard = name

@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/spec/bootstrap"
 	"github.com/quorate/quorate/spec/clusterid"
 	"github.com/quorate/quorate/spec/composed"
+	composedsystem "github.com/quorate/quorate/spec/composed/system"
 	"github.com/quorate/quorate/spec/kraft"
 )
 
@@ -92,7 +93,7 @@ func TestUnsafeMutationsFailTheProofAndRefinement(t *testing.T) {
 
 // firstState returns the checker of the model five-concerns, and its initial processes: two voters and a broker.
 func firstState(t *testing.T, th *logic.Theory) (c *stepChecker, processes []composed.Process) {
-	m := &composed.Models[slices.IndexFunc(composed.Models, func(m composed.Model) bool { return m.Name == "five-concerns" })]
+	m := &composedsystem.Models[slices.IndexFunc(composedsystem.Models, func(m composedsystem.Model) bool { return m.Name == "five-concerns" })]
 	c = newStepChecker(th, m, composed.CleanRules(), &kraftproof.Refinement{Taken: map[string]int{}})
 	require.Empty(t, c.result.Failure)
 	c.sys.Init(func(all []composed.Process, _ []composed.Msg, _ kraft.Ghost) { processes = all })

@@ -17,8 +17,10 @@ import (
 	"github.com/quorate/quorate/internal/proof/kraftproof"
 	"github.com/quorate/quorate/internal/proof/logic"
 	"github.com/quorate/quorate/spec/bootstrap"
-	"github.com/quorate/quorate/spec/clusterid"
+	bootstrapsystem "github.com/quorate/quorate/spec/bootstrap/system"
+	clusteridsystem "github.com/quorate/quorate/spec/clusterid/system"
 	"github.com/quorate/quorate/spec/composed"
+	composedsystem "github.com/quorate/quorate/spec/composed/system"
 )
 
 // Module returns the module composed with its long walks and the refinement check.
@@ -47,7 +49,7 @@ func Targets(t *logic.Theory, override func(*composed.Rules)) (list []kraftproof
 		}
 		return r
 	}
-	for _, m := range composed.Models {
+	for _, m := range composedsystem.Models {
 		target := kraftproof.Target{Name: m.Name, Deep: m.Deep, OutOfScope: kraftproof.OutOfScope(&m.Model)}
 		if m.R2 && m.OtherCluster {
 			target.OutOfScope = append(target.OutOfScope, "r2 with other-cluster")
@@ -66,22 +68,22 @@ func Targets(t *logic.Theory, override func(*composed.Rules)) (list []kraftproof
 }
 
 // withAllSubjects returns a model with controllers and cluster ids, since every node of the proof's model has both.
-func withAllSubjects(m composed.Model) *composed.Model {
+func withAllSubjects(m composedsystem.Model) *composedsystem.Model {
 	if !m.Bootstraps { // such a cluster gets its id by an upgrade
-		m.Bootstraps, m.LazyStandbys, m.Files = true, true, []bootstrap.Files{{Legacy: bootstrap.OfLegacy}}
+		m.Bootstraps, m.LazyStandbys, m.Files = true, true, []bootstrapsystem.Files{{Legacy: bootstrap.OfLegacy}}
 	}
 	m.ClusterID = true
 	return &m
 }
 
 // Mutations returns those of spec/composed, and those of spec/bootstrap and spec/clusterid as changes to its rules.
-func Mutations() []composed.Mutation {
-	list := slices.Clone(composed.Mutations)
-	for _, mu := range bootstrap.Mutations {
-		list = append(list, composed.Mutation{Mutation: mu.Mutation, Override: func(r *composed.Rules) { mu.Override(r.Bootstrap) }})
+func Mutations() []composedsystem.Mutation {
+	list := slices.Clone(composedsystem.Mutations)
+	for _, mu := range bootstrapsystem.Mutations {
+		list = append(list, composedsystem.Mutation{Mutation: mu.Mutation, Override: func(r *composed.Rules) { mu.Override(r.Bootstrap) }})
 	}
-	for _, mu := range clusterid.Mutations {
-		list = append(list, composed.Mutation{Mutation: mu.Mutation, Override: func(r *composed.Rules) { mu.Override(r.ClusterID) }})
+	for _, mu := range clusteridsystem.Mutations {
+		list = append(list, composedsystem.Mutation{Mutation: mu.Mutation, Override: func(r *composed.Rules) { mu.Override(r.ClusterID) }})
 	}
 	return list
 }
@@ -92,13 +94,13 @@ func Untaken(t *logic.Theory, results []*kraftproof.Refinement) []string {
 }
 
 // explore checks each step that a process can take in the first states of a model.
-func explore(ctx context.Context, t *logic.Theory, m *composed.Model, rules *composed.Rules, limits kraftproof.Limits) (
+func explore(ctx context.Context, t *logic.Theory, m *composedsystem.Model, rules *composed.Rules, limits kraftproof.Limits) (
 	*kraftproof.Refinement, error,
 ) {
 	r := &kraftproof.Refinement{Model: m.Name, Taken: map[string]int{}}
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	w := &watcher{composed.NewSystem(m, rules), newStepChecker(t, m, rules, r), stop}
+	w := &watcher{composedsystem.NewSystem(m, rules), newStepChecker(t, m, rules, r), stop}
 	explored, err := module.Interned(w).Run(checker.Options{
 		Context: ctx, Workers: limits.Workers, MaxDistinct: limits.StatesOf(&m.Model), KeepGoing: true, SkipValidation: true,
 	})
@@ -114,7 +116,7 @@ func explore(ctx context.Context, t *logic.Theory, m *composed.Model, rules *com
 
 // watcher checks the steps that the engine requests, which it does once for each distinct process and message.
 type watcher struct {
-	*composed.System
+	*composedsystem.System
 	checker *stepChecker
 	stop    context.CancelFunc
 }
@@ -147,7 +149,7 @@ func (w *watcher) check(p *composed.Process, m *composed.Msg, list []step) {
 func walk(ctx context.Context, t *logic.Theory, rules *composed.Rules, limits kraftproof.Limits) (*kraftproof.Refinement, error) {
 	r := &kraftproof.Refinement{Model: composedwalks.Name, Taken: map[string]int{}}
 	for n := uint64(0); n < limits.LongWalks && r.Failure == "" && ctx.Err() == nil; n++ {
-		err := composedwalks.Watch(limits.Seed, n, rules, func(m *composed.Model) composedwalks.Watcher {
+		err := composedwalks.Watch(limits.Seed, n, rules, func(m *composedsystem.Model) composedwalks.Watcher {
 			return newStepChecker(t, m, rules, r).watchWalk()
 		})
 		if err != nil && r.Failure == "" {

@@ -9,8 +9,10 @@ import (
 	"github.com/quorate/quorate/internal/proof/kraftproof"
 	"github.com/quorate/quorate/internal/proof/logic"
 	"github.com/quorate/quorate/spec/bootstrap"
+	bootstrapsystem "github.com/quorate/quorate/spec/bootstrap/system"
 	"github.com/quorate/quorate/spec/clusterid"
 	"github.com/quorate/quorate/spec/composed"
+	composedsystem "github.com/quorate/quorate/spec/composed/system"
 	"github.com/quorate/quorate/spec/kraft"
 )
 
@@ -23,21 +25,21 @@ type (
 // string return the reason for a refusal, or "".
 type stepChecker struct {
 	*abstraction
-	sys    *composed.System
+	sys    *composedsystem.System
 	result *kraftproof.Refinement
 	// formatted has the initial files of each process.
-	formatted [contract.MaxProcesses]bootstrap.Files
+	formatted [contract.MaxProcesses]bootstrapsystem.Files
 	// matched counts the actions of the current step.
 	matched int
 }
 
 // newStepChecker returns a checker that has checked the model's initial states.
-func newStepChecker(t *logic.Theory, m *composed.Model, rules *composed.Rules, result *kraftproof.Refinement) *stepChecker {
-	c := &stepChecker{abstraction: newAbstraction(t, m), sys: composed.NewSystem(m, rules), result: result}
+func newStepChecker(t *logic.Theory, m *composedsystem.Model, rules *composed.Rules, result *kraftproof.Refinement) *stepChecker {
+	c := &stepChecker{abstraction: newAbstraction(t, m), sys: composedsystem.NewSystem(m, rules), result: result}
 	c.sys.Init(func(all []composed.Process, _ []composed.Msg, _ kraft.Ghost) {
 		for i := 0; i < len(all) && result.Failure == ""; i++ {
 			p := &all[i]
-			c.formatted[i] = bootstrap.Files{Zero: p.Controller.Zero, Legacy: p.Controller.Legacy}
+			c.formatted[i] = bootstrapsystem.Files{Zero: p.Controller.Zero, Legacy: p.Controller.Legacy}
 			c.files = c.formatted[i]
 			hasRun := m.Formed || p.Other || m.Foreign.Has(p.ID)
 			if refusal := c.initial(p, hasRun); refusal != "" {

@@ -6,6 +6,7 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/spec/clusterid"
 	"github.com/quorate/quorate/spec/composed"
+	composedsystem "github.com/quorate/quorate/spec/composed/system"
 	"github.com/quorate/quorate/spec/kraft"
 )
 
@@ -27,7 +28,7 @@ type rate struct {
 // schedule chooses the events of a walk.
 type schedule struct {
 	*cluster
-	model  *composed.Model
+	model  *composedsystem.Model
 	random *rand.Rand
 	rates  []rate
 	// impatience is the chance that a timer fires although there is a leader.
@@ -38,7 +39,7 @@ type schedule struct {
 	late       []int // the events whose messages may still arrive, also repeatedly
 }
 
-func newSchedule(c *cluster, m *composed.Model, r *rand.Rand) *schedule {
+func newSchedule(c *cluster, m *composedsystem.Model, r *rand.Rand) *schedule {
 	s := &schedule{cluster: c, model: m, random: r, paused: -1, impatience: pick(r, 0.002, 0.02), promptness: pick(r, 1, 1, 0.05)}
 	s.rates = []rate{
 		{kraft.ActionAppend, pick(r, 0.005, 0.02)},

@@ -92,8 +92,8 @@ func TestIndexOfSpecifications(t *testing.T) {
 		text, err := os.ReadFile(dir + link[2])
 		require.NoError(t, err)
 		for name := range strings.SplitSeq(link[1], "`, `") {
-			declared := strings.Contains(string(text), `"`+name+`"`) || strings.Contains(string(text), "theorem "+name+"(")
-			assert.True(t, declared, "%s lacks %s", link[2], name)
+			declaration := regexp.MustCompile(`"` + name + `"|(theorem|func) (?i:` + name + `)\(`)
+			assert.True(t, declaration.Match(text), "%s lacks %s", link[2], name)
 		}
 	}
 	entries, err := os.ReadDir(dir)

@@ -14,6 +14,12 @@ type row struct {
 	Arguments []string
 }
 
+// requirement is a call of Require that an action reaches. Its guard is named as Action.Guard.
+type requirement struct {
+	guard string
+	call  *ast.CallExpr
+}
+
 func (p *protocol) readGuard(a *action, in *ast.FuncDecl, call *ast.CallExpr) {
 	guard := typeName(call.Args[0])
 	if !slices.Contains(p.Guards, guard) {
@@ -23,29 +29,7 @@ func (p *protocol) readGuard(a *action, in *ast.FuncDecl, call *ast.CallExpr) {
 	if a.requiredIn[guard] == nil {
 		a.Guards, a.requiredIn[guard] = append(a.Guards, guard), in
 	}
-	p.addCondition("election "+a.Name+"."+guard, p.source, call)
-}
-
-// readOtherConditions does that for the other three subjects. Their guards are not told apart by action.
-func (p *protocol) readOtherConditions(texts texts) error {
-	for _, module := range []string{"bootstrap", "clusterid", "composed"} {
-		s, err := texts.parse(module)
-		if err != nil {
-			return err
-		}
-		for _, fn := range s.functions {
-			for n := range ast.Preorder(fn.Body) {
-				call, ok := n.(*ast.CallExpr)
-				if ok && len(call.Args) >= 2 && strings.HasSuffix(strings.ToLower(s.code(call.Fun)), ".require") {
-					p.addCondition(module+" "+strings.TrimPrefix(s.code(call.Args[len(call.Args)-2]), "guard"), s, call)
-					if action, guard := s.code(call.Args[0]), s.code(call.Args[1]); module == "clusterid" {
-						p.NodeGuards, p.NodeGuardsOf[action] = withNew(p.NodeGuards, guard), withNew(p.NodeGuardsOf[action], guard)
-					}
-				}
-			}
-		}
-	}
-	return nil
+	p.required = append(p.required, requirement{a.Name + "." + guard, call})
 }
 
 // readRow reads "breaks GUARD PROPERTY MODEL [SETTINGS]: text", or another verb with only a guard and a reason.
@@ -100,11 +84,4 @@ func (p *protocol) Rows() (rows []*row) {
 		rows = append(rows, a.Rows...)
 	}
 	return rows
-}
-
-func withNew(list []string, name string) []string {
-	if slices.Contains(list, name) {
-		return list
-	}
-	return append(list, name)
 }

@@ -7,6 +7,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -21,10 +22,10 @@ type protocol struct {
 	Variables, Fields []*field // of Replica, and of Msg
 	Properties        []*property
 	Rules             []rule
-	// NodeGuards lists the guards of package clusterid, and NodeGuardsOf those of each of its actions.
-	NodeGuards   []string
-	NodeGuardsOf map[string][]string
 
+	// subjects has the other packages, by their names.
+	subjects map[string]*subject
+	required []requirement
 	// conditions has the result of [Conditions].
 	conditions map[string]string
 	// args has the type of each field of Args, by its name.
@@ -43,21 +44,6 @@ type constant struct {
 	OfKIP, Named      bool
 }
 
-// rule is a function that a field of Rules calls, unless a mutation replaces it.
-type rule struct{ Name, Function, Signature string }
-
-func (p *protocol) readRule(d directive) {
-	if d.on == nil || d.on.Recv != nil {
-		p.refuse(d, "//spec:rule belongs in the comment of a function")
-		return
-	}
-	name := d.on.Name.Name
-	if slices.ContainsFunc(p.Rules, func(r rule) bool { return r.Name == upperFirst(name) }) {
-		p.refuse(d, "there is another rule %s: rename one", upperFirst(name))
-	}
-	p.Rules = append(p.Rules, rule{upperFirst(name), name, strings.TrimPrefix(p.code(d.on.Type), "func "+name)})
-}
-
 // The limits of the types that number these things.
 const maxSwitches, maxKinds, maxGuards, maxProperties = 16, 31, 255, 127
 
@@ -68,10 +54,10 @@ func readProtocol(texts texts) (*protocol, error) {
 		return nil, err
 	}
 	p := &protocol{
-		source: s, NodeGuardsOf: map[string][]string{}, conditions: map[string]string{}, args: map[string]string{},
+		source: s, subjects: map[string]*subject{}, conditions: map[string]string{}, args: map[string]string{},
 		numbered: map[string][]string{}, declared: map[string]ast.Node{},
 	}
-	err = errors.Join(p.readNumbers(namesFile), p.readNumbers(propertiesFile), p.readNumbers(runnerFile), p.readOtherConditions(texts))
+	err = errors.Join(p.readNumbers(namesFile), p.readNumbers(propertiesFile), p.readNumbers(runnerFile))
 	if err != nil {
 		return nil, err
 	}
@@ -88,7 +74,7 @@ func readProtocol(texts texts) (*protocol, error) {
 		case "invariant", "always", "goal":
 			p.readProperty(d)
 		case "rule":
-			p.readRule(d)
+			p.Rules = p.withRule(p.Rules, d)
 		case "part":
 			parts = append(parts, d)
 		default:
@@ -98,6 +84,13 @@ func readProtocol(texts texts) (*protocol, error) {
 	p.completeProperties(parts)
 	p.shareRows()
 	p.number()
+	for _, r := range p.required {
+		p.addCondition("election "+r.guard, p.source, r.call)
+	}
+	for _, name := range slices.Sorted(maps.Keys(abstractLogs)) {
+		p.subjects[name], err = p.readSubject(name)
+		p.mistakes = append(p.mistakes, err)
+	}
 	return p, errors.Join(p.mistakes...)
 }
 

@@ -52,18 +52,6 @@ func (s *source) add(file *ast.File) {
 			name = typeName(fn.Recv.List[0].Type) + "." + name
 		}
 		s.functions, s.byName[name] = append(s.functions, fn), fn
-		if fn.Doc != nil && slices.ContainsFunc(fn.Doc.List, func(c *ast.Comment) bool { return c.Text == "//spec:rule" }) {
-			s.rules[upperFirst(name)] = fn.Body
-		}
-		if name == "CleanRules" { // of the other subjects
-			ast.Inspect(fn, func(n ast.Node) bool {
-				rule, isRule := n.(*ast.KeyValueExpr)
-				if isRule {
-					s.rules[typeName(rule.Key)] = rule.Value
-				}
-				return !isRule
-			})
-		}
 	}
 }
 
@@ -177,8 +165,9 @@ type directive struct {
 	*ast.Comment
 	verb, text string
 	words      []string
-	// on is the function whose comment has it, or nil.
-	on *ast.FuncDecl
+	// on is the function whose comment has it, and constant is that of a single constant. Both may be nil.
+	on       *ast.FuncDecl
+	constant *ast.ValueSpec
 }
 
 func (s *source) directives() (list []directive) {
@@ -186,7 +175,13 @@ func (s *source) directives() (list []directive) {
 	for _, fn := range s.functions {
 		owners[fn.Doc] = fn
 	}
+	constants := map[*ast.CommentGroup]*ast.ValueSpec{}
 	for _, file := range s.parsed {
+		for _, declaration := range file.Decls {
+			if single, ok := declaration.(*ast.GenDecl); ok && single.Tok == token.CONST && len(single.Specs) == 1 {
+				constants[single.Doc] = single.Specs[0].(*ast.ValueSpec)
+			}
+		}
 		for _, group := range file.Comments {
 			for _, comment := range group.List {
 				if strings.HasPrefix(comment.Text, "// spec:") {
@@ -195,7 +190,7 @@ func (s *source) directives() (list []directive) {
 				if line, ok := strings.CutPrefix(comment.Text, "//spec:"); ok {
 					head, text, _ := strings.Cut(line, ":")
 					verb, words, _ := strings.Cut(head, " ")
-					list = append(list, directive{comment, verb, strings.TrimSpace(text), strings.Fields(words), owners[group]})
+					list = append(list, directive{comment, verb, strings.TrimSpace(text), strings.Fields(words), owners[group], constants[group]})
 				}
 			}
 		}

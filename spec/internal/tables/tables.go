@@ -36,7 +36,7 @@ const (
 	modelMark = "\t// go generate writes the remaining fields"
 )
 
-// outputs has the template of each generated file.
+// outputs has the template of each generated file of the replica. Each other subject has a file tables_derived.go.
 var outputs = map[string]string{
 	namesFile:                        "names.tmpl",
 	propertiesFile:                   "properties.tmpl",
@@ -45,14 +45,13 @@ var outputs = map[string]string{
 	"kraft/system/tables_derived.go": "system.tmpl",
 	modelFile:                        "model.tmpl",
 	guardsFile:                       "guards.tmpl",
-	"clusterid/guards_derived.go":    "node.tmpl",
 }
 
 // inputs has patterns for all files that are read or compared. Package spec embeds the same ones.
 var inputs = []string{
 	"kraft/*.go", "kraft/runner/properties.go", runnerFile,
 	modelFile, offersFile, "kraft/system/system.go", "kraft/system/tables_derived.go", guardsFile,
-	"bootstrap/*.go", "clusterid/*.go", "composed/*.go",
+	"bootstrap/*.go", "bootstrap/system/raft.go", "clusterid/*.go", "clusterid/system/cluster.go", "composed/*.go",
 }
 
 //go:embed templates
@@ -167,10 +166,10 @@ func (p *protocol) files() (map[string]string, error) {
 		return nil, err
 	}
 	files := map[string]string{}
-	for name, from := range outputs {
+	write := func(name, from string, data any) error {
 		var b bytes.Buffer
-		if err := templates.ExecuteTemplate(&b, from, p); err != nil {
-			return nil, err
+		if err := templates.ExecuteTemplate(&b, from, data); err != nil {
+			return err
 		}
 		text := b.String()
 		if name == modelFile {
@@ -178,9 +177,16 @@ func (p *protocol) files() (map[string]string, error) {
 		}
 		code, err := format.Source([]byte(text))
 		if err != nil {
-			return nil, fmt.Errorf("spec/%s: %w", name, err)
+			return fmt.Errorf("spec/%s: %w", name, err)
 		}
 		files[name] = string(code)
+		return nil
 	}
-	return files, nil
+	for name, from := range outputs {
+		err = errors.Join(err, write(name, from, p))
+	}
+	for name, s := range p.subjects {
+		err = errors.Join(err, write(name+"/tables_derived.go", "subject.tmpl", s))
+	}
+	return files, err
 }
