@@ -31,7 +31,7 @@ jobs:
       - uses: stCarolas/setup-maven@v5
         with:
           maven-version: 3.10.3
-      - run: sudo apt-get update -q && sudo apt-get install -qy cvc5 z3 xfsprogs
+      - run: sudo apt-get update -q && sudo apt-get install -qy cvc5 z3 xfsprogs && make solver
       - run: sudo -E env "PATH=$PATH" make -k ${{ matrix.part }} # root mounts loop devices
   pods: # this part needs root and Kubernetes's programs
     runs-on: ubuntu-latest

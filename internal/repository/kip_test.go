@@ -153,6 +153,10 @@ func TestAddAKIP(t *testing.T) {
 	out, err = c.run("bin/quorate bugs show describes-uncommitted")
 	require.NoError(t, err, out)
 	assert.Contains(t, out, "DescribedCommitted")
+	if z3, _ := filepath.Abs(filepath.Join(root, "out", "z3")); os.CopyFS(filepath.Join(c.dir, "out", "z3"), os.DirFS(z3)) == nil { // of make solver
+		out, err = c.run("for a in SendDescribeQuorum HandleDescribeQuorumRequest HandleDescribeQuorumResponse; do bin/quorate prove -step $a; done")
+		require.NoError(t, err, "the draft needs no proof text:\n%s", out)
+	}
 	for fault, field := range map[string]string{"ahead": "send.committedVoters", "behind": "send.committedVoters", "follower": "state.described"} {
 		assert.Contains(t, c.fails("FAULT="+fault+" bin/tracegen sim -check -members -kips 1204 -seeds 1-12 -shrink 0 -out out/"+fault), field)
 	}

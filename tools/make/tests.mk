@@ -1,6 +1,6 @@
 # How Go tests are run, and those beyond `make test`. CONTRIBUTING.md explains the levels.
 
-.PHONY: test-merge test-release repeat wrappers race covered reach caught five crash walk fuzz edits nearby
+.PHONY: test-merge test-release repeat wrappers race reach caught five crash walk fuzz edits nearby
 
 # Many tests wait for processes and disks, so two packages per CPU are tested at once, if each has a GiB.
 JOBS ?= $(call least,2 * $(CPUS),($(MEMORY) + 1023) / 1024)
@@ -17,9 +17,9 @@ TEST = GOMEMLIMIT=$(TESTLIMIT) GOGC=$(TESTGOGC) go test -toolexec 'env GOGC=$(GO
 added_by = go build -o bin/tools/ $(PLAN) && $(call in_modules,$(if $(PACKAGES),./,$(TESTED))) \
 	$(call script,test-level) "$(CURDIR)/bin/tools/plan" $(1) "$$(echo $(or $(PACKAGES),./...))" $(2) -tags with_tla $(TESTFLAGS)
 
-# .ci/run has the steps printed and covered for the tests that are skipped here.
+# .ci/run has the step printed for the test that is skipped here.
 test-merge: ## Run the tests that the merge level adds to make test (PACKAGES=./impl/... selects some)
-	@$(call added_by,merge,$(TEST) -skip '^TestPrintedCommands|^TestCoverage$$')
+	@$(call added_by,merge,$(TEST) -skip '^TestPrintedCommands')
 
 test-release: ## Run the tests that the release level adds to those, for hours (PACKAGES)
 	@$(call added_by,release,go test -count=1 -v -timeout 4h -p=1)
@@ -40,9 +40,6 @@ RACE = $(TEST) -race -short -exec "$(call script,race-exec)" $(TESTFLAGS)
 race: export TESTLEVEL ?= merge
 race: ## Test the concurrent packages of every module with the race detector (PACKAGES selects some)
 	@$(call script,race) '$(if $(PACKAGES),./,$(TESTED))' '$(or $(PACKAGES),./...)' $(RACE)
-
-covered: ## Check that prove -refine runs every branch of spec/kraft, or that a reason is listed
-	TESTLEVEL=merge go test -count=1 -v -run TestCoverage ./internal/proof/kraftproof
 
 # The steps are those of check-impl. Those that STEPS does not match keep their last result.
 # Without STEPS, it also lists the known bugs that would change no step of the core's walk.

@@ -1,0 +1,44 @@
+// Package meaning states, in Go, what it means that the actions of spec/kraft refine docs/proofs/model.fol.
+//
+// Package symbolic executes these functions on formulas, beside the actions. They are also compiled: the sampled
+// refinement check uses the same mapping, and tests evaluate the scope and the contracts on real steps.
+//
+// The proof trusts three files. A mistake in one of them could let an unsafe action pass:
+//
+//   - scope.go says which steps are covered, and what is assumed of each.
+//   - mapping.go gives each symbol of the model its value in a replica or a message.
+//   - contracts.go describes logs and snapshots, whose source the proof does not read.
+//
+// The solver checks all that the other two say, so a mistake there can only make the proof fail:
+//
+//   - explain.go names the actions of the model that make up a step.
+//   - invariants.go excludes the states that no replica or message can be in.
+//
+// Where the prover executes this package, numbers do not overflow, and == compares the records of two logs.
+package meaning
+
+import (
+	"github.com/quorate/quorate/spec/kraft"
+	"github.com/quorate/quorate/spec/kraft/values"
+)
+
+// The types of the specification that most functions here mention.
+type (
+	Replica  = kraft.Replica
+	Msg      = kraft.Msg
+	Log      = values.Log
+	Snapshot = values.Snapshot
+	ID       = values.ID
+	Set      = values.Set
+	Epoch    = values.Epoch
+	Offset   = values.Offset
+)
+
+// Fact states a named condition. The caller decides whether it is assumed, proved or tested.
+type Fact func(name string, holds bool)
+
+// forall reports whether body, a func(...) bool, is true for all arguments. The prover makes a quantifier of it.
+func forall(body any) bool { return tryExamples(body) }
+
+// tryExamples stands in for the quantifier in compiled code. Only tests set it, and only they reach it.
+var tryExamples func(body any) bool
