@@ -25,7 +25,7 @@ import (
 
 	"github.com/quorate/quorate/impl/sasl"
 	"github.com/quorate/quorate/impl/ssl"
-	"github.com/quorate/quorate/internal/shared/client"
+	"github.com/quorate/quorate/internal/node/client"
 	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/internal/shared/tlstest"
 )

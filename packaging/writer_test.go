@@ -12,7 +12,7 @@ import (
 
 	"github.com/quorate/quorate/impl/recovery"
 	"github.com/quorate/quorate/impl/wire"
-	"github.com/quorate/quorate/internal/shared/client"
+	"github.com/quorate/quorate/internal/node/client"
 	"github.com/quorate/quorate/kafka/records"
 )
 

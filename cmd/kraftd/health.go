@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/impl/config"
 	"github.com/quorate/quorate/impl/kraftd"
 	"github.com/quorate/quorate/impl/wire"
-	"github.com/quorate/quorate/internal/shared/client"
+	"github.com/quorate/quorate/internal/node/client"
 	"github.com/quorate/quorate/internal/shared/cmdline"
 )
 

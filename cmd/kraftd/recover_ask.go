@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/impl/config"
 	"github.com/quorate/quorate/impl/recovery"
 	"github.com/quorate/quorate/impl/wire"
-	"github.com/quorate/quorate/internal/shared/client"
+	"github.com/quorate/quorate/internal/node/client"
 )
 
 // askTimeout limits the connection to an old voter, and again its response.

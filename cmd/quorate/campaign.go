@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/checker/command"
-	"github.com/quorate/quorate/internal/shared/campaign"
+	"github.com/quorate/quorate/internal/campaign"
 	"github.com/quorate/quorate/spec/audit"
 )
 

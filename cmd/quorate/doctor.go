@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/checker/command"
 	"github.com/quorate/quorate/impl/config"
 	"github.com/quorate/quorate/internal/doctor"
+	"github.com/quorate/quorate/internal/node/client"
 	"github.com/quorate/quorate/internal/shared/bundle"
-	"github.com/quorate/quorate/internal/shared/client"
 )
 
 func newDoctor() *cobra.Command {

@@ -16,8 +16,8 @@ import (
 
 	"github.com/quorate/quorate/checker/command"
 	"github.com/quorate/quorate/checker/report"
+	"github.com/quorate/quorate/internal/campaign"
 	"github.com/quorate/quorate/internal/kafkatest"
-	"github.com/quorate/quorate/internal/shared/campaign"
 )
 
 // kafkaTest holds the flags of kafka test.

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/quorate/quorate/internal/shared/host"
+	"github.com/quorate/quorate/internal/node/host"
 	"github.com/quorate/quorate/traces/history"
 )
 

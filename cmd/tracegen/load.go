@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/checker/linear"
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/node"
-	"github.com/quorate/quorate/internal/shared/host"
+	"github.com/quorate/quorate/internal/node/host"
 	"github.com/quorate/quorate/traces/history"
 )
 

@@ -13,7 +13,7 @@ import (
 
 	"github.com/quorate/quorate/checker/linear"
 	"github.com/quorate/quorate/impl/sim"
-	"github.com/quorate/quorate/internal/shared/campaign"
+	"github.com/quorate/quorate/internal/campaign"
 	"github.com/quorate/quorate/internal/shared/cmdline"
 )
 

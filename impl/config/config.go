@@ -22,7 +22,7 @@ import (
 	"github.com/quorate/quorate/impl/internal/recording"
 	"github.com/quorate/quorate/impl/properties"
 	"github.com/quorate/quorate/impl/sasl"
-	"github.com/quorate/quorate/internal/shared/host"
+	"github.com/quorate/quorate/internal/node/host"
 )
 
 // Config is a validated configuration.

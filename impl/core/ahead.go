@@ -1,6 +1,6 @@
 package core
 
-import "github.com/quorate/quorate/traces/event"
+import "github.com/quorate/quorate/internal/shared/event"
 
 // An observer may learn an epoch from a candidate that is then lost. It can never follow the leader of an earlier
 // epoch, and starts no election (observer-ahead in docs/findings.md). So the leader moves to that epoch and stands again.

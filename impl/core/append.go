@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/quorate/quorate/traces/event"
+	"github.com/quorate/quorate/internal/shared/event"
 )
 
 // How records enter a leader's log. A client's append is queued (clientAppend), written in a batch with others (drain), and

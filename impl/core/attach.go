@@ -1,6 +1,6 @@
 package core
 
-import "github.com/quorate/quorate/traces/event"
+import "github.com/quorate/quorate/internal/shared/event"
 
 // Recording may begin and end while a replica runs. A trace that does not begin with Restart begins with an event that has
 // the replica's whole state, from which the validator builds the specification's.

@@ -3,7 +3,7 @@ package core
 import (
 	"slices"
 
-	"github.com/quorate/quorate/traces/event"
+	"github.com/quorate/quorate/internal/shared/event"
 )
 
 // Changes of the voter set, by one voter at a time (KIP-853): AddRaftVoter, RemoveRaftVoter and

@@ -3,7 +3,7 @@ package core
 import (
 	"slices"
 
-	"github.com/quorate/quorate/traces/event"
+	"github.com/quorate/quorate/internal/shared/event"
 )
 
 // A leader that has nothing new for a valid fetch holds its response back: it parks the fetch. The next record or commit

@@ -3,7 +3,7 @@ package core
 import (
 	"slices"
 
-	"github.com/quorate/quorate/traces/event"
+	"github.com/quorate/quorate/internal/shared/event"
 )
 
 // The leader's side of pipelined fetches (docs/pipelining.md). While it is distant, the leader grants a voter a window of

@@ -1,6 +1,6 @@
 package core
 
-import "github.com/quorate/quorate/traces/event"
+import "github.com/quorate/quorate/internal/shared/event"
 
 // A follower whose position is below its leader's log gets a snapshot instead of records (KIP-630). It fetches the snapshot in
 // chunks (receive), has the driver verify it, and then replaces its whole log by it (installSnapshot).

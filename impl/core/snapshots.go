@@ -3,7 +3,7 @@ package core
 import (
 	"errors"
 
-	"github.com/quorate/quorate/traces/event"
+	"github.com/quorate/quorate/internal/shared/event"
 )
 
 // Snapshots (KIP-630). The state machine takes a snapshot at a committed offset, and the log start may then advance

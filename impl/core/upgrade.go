@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/quorate/quorate/traces/event"
+	"github.com/quorate/quorate/internal/shared/event"
 )
 
 // The upgrade from a static to a dynamic quorum (KIP-853). The new set has the same members, so majorities do not change. It

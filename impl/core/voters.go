@@ -3,7 +3,7 @@ package core
 import (
 	"slices"
 
-	"github.com/quorate/quorate/traces/event"
+	"github.com/quorate/quorate/internal/shared/event"
 )
 
 // Voter sets (KIP-853). The current voter set is the last set in the log or in the snapshot at the log start,

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/config"
-	"github.com/quorate/quorate/internal/shared/host"
+	"github.com/quorate/quorate/internal/node/host"
 )
 
 // banList is [config.Bans] with its hosts resolved.

@@ -13,8 +13,8 @@ import (
 
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/metadata"
+	"github.com/quorate/quorate/internal/node/host"
 	"github.com/quorate/quorate/internal/shared/cmdline"
-	"github.com/quorate/quorate/internal/shared/host"
 	"github.com/quorate/quorate/internal/shared/kraftdconfig"
 	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/internal/simulation/simhost"

@@ -11,8 +11,8 @@ import (
 
 	"github.com/quorate/quorate/impl/config"
 	"github.com/quorate/quorate/impl/format"
+	"github.com/quorate/quorate/internal/node/host"
 	"github.com/quorate/quorate/internal/shared/cmdline"
-	"github.com/quorate/quorate/internal/shared/host"
 )
 
 // formatFlags are the flags of kraftd format.

@@ -4,8 +4,8 @@ import (
 	"net"
 
 	"github.com/quorate/quorate/impl/node"
-	"github.com/quorate/quorate/internal/shared/client"
-	"github.com/quorate/quorate/internal/shared/host"
+	"github.com/quorate/quorate/internal/node/client"
+	"github.com/quorate/quorate/internal/node/host"
 )
 
 // Reached returns the host:port at which others reach a listener. An empty host becomes the name of

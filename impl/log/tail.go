@@ -3,7 +3,7 @@ package log
 import (
 	"slices"
 
-	"github.com/quorate/quorate/internal/shared/observe"
+	"github.com/quorate/quorate/internal/node/observe"
 	"github.com/quorate/quorate/traces/event"
 )
 

@@ -6,7 +6,7 @@ import (
 	"github.com/quorate/quorate/impl/node/internal/loop"
 	"github.com/quorate/quorate/impl/node/internal/server"
 	"github.com/quorate/quorate/impl/ssl"
-	"github.com/quorate/quorate/internal/shared/host"
+	"github.com/quorate/quorate/internal/node/host"
 )
 
 // This file gives public names to the parts of private packages that a user of a node needs.

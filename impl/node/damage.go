@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/node/internal/disk"
 	"github.com/quorate/quorate/impl/snapshot"
-	"github.com/quorate/quorate/internal/shared/host"
+	"github.com/quorate/quorate/internal/node/host"
 	"github.com/quorate/quorate/traces/event/calls"
 )
 

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/impl/internal/lastrun"
 	"github.com/quorate/quorate/impl/internal/smallfile"
 	"github.com/quorate/quorate/impl/log"
-	"github.com/quorate/quorate/internal/shared/host"
+	"github.com/quorate/quorate/internal/node/host"
 )
 
 const incarnationFile = lastrun.IncarnationFile

@@ -9,7 +9,7 @@ import (
 
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/driver"
-	"github.com/quorate/quorate/internal/shared/leaderless"
+	"github.com/quorate/quorate/internal/node/leaderless"
 )
 
 // A voter set takes effect when it is appended. If most of its voters are down, it never commits, and no leader

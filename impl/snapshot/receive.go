@@ -7,7 +7,7 @@ import (
 
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/log"
-	"github.com/quorate/quorate/internal/shared/observe"
+	"github.com/quorate/quorate/internal/node/observe"
 )
 
 // ErrPosition means that a chunk does not start at the end of the file. The file is unchanged.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/quorate/quorate/internal/shared/observe"
+	"github.com/quorate/quorate/internal/node/observe"
 )
 
 // These constants limit the frames that a replica accepts, in bytes.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/impl/config"
-	"github.com/quorate/quorate/internal/shared/diagnosis"
+	"github.com/quorate/quorate/internal/kafkalogs/diagnosis"
 )
 
 var _ = register(check{

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/impl/recovery"
-	"github.com/quorate/quorate/internal/shared/diagnosis"
+	"github.com/quorate/quorate/internal/kafkalogs/diagnosis"
 	"github.com/quorate/quorate/traces/metadatalog"
 )
 

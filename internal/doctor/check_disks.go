@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/quorate/quorate/internal/shared/diagnosis"
-	"github.com/quorate/quorate/internal/shared/timeline"
+	"github.com/quorate/quorate/internal/kafkalogs/diagnosis"
+	"github.com/quorate/quorate/internal/kafkalogs/timeline"
 )
 
 var _ = register(check{

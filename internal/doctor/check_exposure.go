@@ -3,7 +3,7 @@ package doctor
 import (
 	"slices"
 
-	"github.com/quorate/quorate/internal/shared/diagnosis"
+	"github.com/quorate/quorate/internal/kafkalogs/diagnosis"
 )
 
 var _ = register(check{order: 300, run: (*checker).exposure})

@@ -11,7 +11,7 @@ import (
 
 	"github.com/quorate/quorate/impl/sasl"
 	"github.com/quorate/quorate/impl/ssl"
-	"github.com/quorate/quorate/internal/shared/diagnosis"
+	"github.com/quorate/quorate/internal/kafkalogs/diagnosis"
 )
 
 var _ = register(check{

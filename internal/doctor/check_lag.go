@@ -3,7 +3,7 @@ package doctor
 import (
 	"fmt"
 
-	"github.com/quorate/quorate/internal/shared/diagnosis"
+	"github.com/quorate/quorate/internal/kafkalogs/diagnosis"
 )
 
 var _ = register(check{

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/quorate/quorate/internal/shared/diagnosis"
-	"github.com/quorate/quorate/internal/shared/timeline"
+	"github.com/quorate/quorate/internal/kafkalogs/diagnosis"
+	"github.com/quorate/quorate/internal/kafkalogs/timeline"
 	"github.com/quorate/quorate/kafka/records"
 )
 

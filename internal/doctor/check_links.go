@@ -5,8 +5,8 @@ import (
 	"net"
 	"slices"
 
-	"github.com/quorate/quorate/internal/shared/diagnosis"
-	"github.com/quorate/quorate/internal/shared/timeline"
+	"github.com/quorate/quorate/internal/kafkalogs/diagnosis"
+	"github.com/quorate/quorate/internal/kafkalogs/timeline"
 )
 
 var _ = register(check{order: 210, run: (*checker).brokenLinks})

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorate/quorate/internal/shared/diagnosis"
+	"github.com/quorate/quorate/internal/kafkalogs/diagnosis"
 	"github.com/quorate/quorate/traces/metadatalog"
 )
 

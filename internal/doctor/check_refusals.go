@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/quorate/quorate/internal/shared/diagnosis"
-	"github.com/quorate/quorate/internal/shared/timeline"
+	"github.com/quorate/quorate/internal/kafkalogs/diagnosis"
+	"github.com/quorate/quorate/internal/kafkalogs/timeline"
 )
 
 var _ = register(check{order: 230, run: (*checker).refusals})

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/quorate/quorate/internal/shared/diagnosis"
+	"github.com/quorate/quorate/internal/kafkalogs/diagnosis"
 )
 
 var _ = register(check{

@@ -7,8 +7,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"github.com/quorate/quorate/internal/shared/diagnosis"
-	"github.com/quorate/quorate/internal/shared/timeline"
+	"github.com/quorate/quorate/internal/kafkalogs/diagnosis"
+	"github.com/quorate/quorate/internal/kafkalogs/timeline"
 )
 
 var (

@@ -30,7 +30,7 @@
 //
 // A broker's refused requests for an internal topic are disregarded once that broker has restarted, since it may have
 // new settings. If the settings are still wrong, three more refusals show that. Refusals that end within 30 seconds of
-// the topic's creation are disregarded too (internal/shared/timeline/requesters.go).
+// the topic's creation are disregarded too (internal/kafkalogs/timeline/requesters.go).
 //
 // An election storm is three leader changes in the last 30 minutes that no stop or crash explains, or five failed
 // elections in a row. A kill of kraftd explains a change only if a follower found the leader's port closed, or the
@@ -43,9 +43,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorate/quorate/internal/kafkalogs/diagnosis"
+	"github.com/quorate/quorate/internal/kafkalogs/timeline"
 	"github.com/quorate/quorate/internal/shared/bundle"
-	"github.com/quorate/quorate/internal/shared/diagnosis"
-	"github.com/quorate/quorate/internal/shared/timeline"
 	"github.com/quorate/quorate/traces/metadatalog"
 )
 

@@ -12,8 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/quorate/quorate/impl/node/loopback"
-	"github.com/quorate/quorate/internal/shared/client"
-	"github.com/quorate/quorate/internal/shared/timeline"
+	"github.com/quorate/quorate/internal/kafkalogs/timeline"
+	"github.com/quorate/quorate/internal/node/client"
 )
 
 // replacedLeaders returns logs in which three leaders are replaced after 15 quiet seconds, and return 10 seconds later.

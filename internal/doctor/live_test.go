@@ -21,8 +21,8 @@ import (
 
 	"github.com/quorate/quorate/impl/node/loopback"
 	"github.com/quorate/quorate/impl/properties"
+	"github.com/quorate/quorate/internal/kafkalogs/diagnosis"
 	"github.com/quorate/quorate/internal/shared/bundle"
-	"github.com/quorate/quorate/internal/shared/diagnosis"
 )
 
 // fakeBrokers answers for the brokers 4 and 5 of a quorum that node 1 leads. They have one partition of each topic.

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/recovery"
-	"github.com/quorate/quorate/internal/shared/diagnosis"
-	"github.com/quorate/quorate/internal/shared/timeline"
+	"github.com/quorate/quorate/internal/kafkalogs/diagnosis"
+	"github.com/quorate/quorate/internal/kafkalogs/timeline"
 	"github.com/quorate/quorate/traces/metadatalog"
 )
 

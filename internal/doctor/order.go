@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/quorate/quorate/internal/shared/diagnosis"
+	"github.com/quorate/quorate/internal/kafkalogs/diagnosis"
 )
 
 // orderFindings puts the most harmful findings first and, among those of equal harm, a cause before its consequences. It

@@ -13,8 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/quorate/quorate/impl/sasl"
-	"github.com/quorate/quorate/internal/shared/client"
-	"github.com/quorate/quorate/internal/shared/logline"
+	"github.com/quorate/quorate/internal/kafkalogs/logline"
+	"github.com/quorate/quorate/internal/node/client"
 )
 
 // session is a connection to one address. It connects again after an error.

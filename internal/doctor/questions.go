@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/quorate/quorate/impl/brokers"
-	"github.com/quorate/quorate/internal/shared/logline"
+	"github.com/quorate/quorate/internal/kafkalogs/logline"
 )
 
 // The doctor does not predict whether a topic can be created, since each release has more rules for that. It sends a

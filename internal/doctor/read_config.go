@@ -12,10 +12,10 @@ import (
 
 	"github.com/quorate/quorate/impl/configdef"
 	"github.com/quorate/quorate/impl/properties"
+	"github.com/quorate/quorate/internal/kafkalogs/diagnosis"
+	"github.com/quorate/quorate/internal/kafkalogs/logline"
 	"github.com/quorate/quorate/internal/shared/bundle"
 	"github.com/quorate/quorate/internal/shared/charset"
-	"github.com/quorate/quorate/internal/shared/diagnosis"
-	"github.com/quorate/quorate/internal/shared/logline"
 )
 
 // configuration is a node's properties file, without its secrets.

@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/quorate/quorate/internal/kafkalogs/timeline"
 	"github.com/quorate/quorate/internal/shared/bundle"
-	"github.com/quorate/quorate/internal/shared/timeline"
 	"github.com/quorate/quorate/kafka/records"
 )
 

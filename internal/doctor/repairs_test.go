@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/impl/metadata"
 	implnode "github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/snapshot"
-	"github.com/quorate/quorate/internal/shared/diagnosis"
+	"github.com/quorate/quorate/internal/kafkalogs/diagnosis"
 	"github.com/quorate/quorate/kafka/records"
 	"github.com/quorate/quorate/traces/metadatalog"
 )

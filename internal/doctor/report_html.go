@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/internal/shared/timeline"
+	"github.com/quorate/quorate/internal/kafkalogs/timeline"
 )
 
 //go:embed page.html.tmpl

@@ -3,7 +3,7 @@ package doctor
 import (
 	"time"
 
-	"github.com/quorate/quorate/internal/shared/timeline"
+	"github.com/quorate/quorate/internal/kafkalogs/timeline"
 )
 
 // startTime is how long a node may take to start before its absence counts.

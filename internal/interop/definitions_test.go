@@ -16,7 +16,7 @@ import (
 
 	"github.com/quorate/quorate/impl/configdef"
 	"github.com/quorate/quorate/impl/metadata"
-	"github.com/quorate/quorate/internal/shared/differential"
+	"github.com/quorate/quorate/internal/simulation/differential"
 	"github.com/stretchr/testify/require"
 )
 

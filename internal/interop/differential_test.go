@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/quorate/quorate/internal/shared/differential"
 	"github.com/quorate/quorate/internal/shared/shrink"
+	"github.com/quorate/quorate/internal/simulation/differential"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -60,7 +60,7 @@ func TestDifferentialRace(t *testing.T) {
 	theirs := result(true)
 	require.Equal(t, theirs, result(false))
 	if *record {
-		require.NoError(t, os.WriteFile("../../internal/shared/differential/testdata/race.txt", []byte(strings.Join(theirs, "\n")+"\n"), 0o644))
+		require.NoError(t, os.WriteFile("../../internal/simulation/differential/testdata/race.txt", []byte(strings.Join(theirs, "\n")+"\n"), 0o644))
 	}
 }
 
@@ -124,7 +124,7 @@ func compareControllers(t *testing.T, p differential.Profile, table differential
 		t.Errorf("seed %d:\n%s%s", seed, &history, d)
 	}
 	if *record {
-		require.NoError(t, differential.Save(filepath.Join("../../internal/shared/differential/testdata", p.Name+".json.gz"), recorded))
+		require.NoError(t, differential.Save(filepath.Join("../../internal/simulation/differential/testdata", p.Name+".json.gz"), recorded))
 	}
 	if p.Name == "default" {
 		_, err := ours.Run(differential.ConfigEpisode(*firstSeed))

@@ -20,7 +20,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/quorate/quorate/internal/shared/client"
+	"github.com/quorate/quorate/internal/node/client"
 	"github.com/quorate/quorate/internal/shared/launch"
 	"github.com/quorate/quorate/internal/shared/testlevel"
 )

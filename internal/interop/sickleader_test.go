@@ -27,9 +27,9 @@ import (
 	"github.com/quorate/quorate/impl/fs"
 	program "github.com/quorate/quorate/impl/kraftd"
 	"github.com/quorate/quorate/impl/wire"
-	"github.com/quorate/quorate/internal/shared/client"
+	"github.com/quorate/quorate/internal/node/client"
+	"github.com/quorate/quorate/internal/node/host"
 	"github.com/quorate/quorate/internal/shared/cmdline"
-	"github.com/quorate/quorate/internal/shared/host"
 	"github.com/quorate/quorate/internal/shared/launch"
 	"github.com/quorate/quorate/internal/shared/testlevel"
 )

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/internal/kafkalogs/diagnosis"
 	"github.com/quorate/quorate/internal/kafkatest/judge"
 	"github.com/quorate/quorate/internal/kafkatest/peer"
-	"github.com/quorate/quorate/internal/shared/diagnosis"
 )
 
 // Bug is a known bug of Kafka's Raft code or its listeners, from the catalogue [diagnosis.Bugs]. In a release that has fixed it,

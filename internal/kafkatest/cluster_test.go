@@ -14,10 +14,10 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/quorate/quorate/internal/campaign"
 	"github.com/quorate/quorate/internal/kafkatest/judge"
 	"github.com/quorate/quorate/internal/kafkatest/native"
 	"github.com/quorate/quorate/internal/kafkatest/peer"
-	"github.com/quorate/quorate/internal/shared/campaign"
 	"github.com/quorate/quorate/spec/kraft"
 )
 

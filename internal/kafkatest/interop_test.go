@@ -18,8 +18,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/checker"
+	"github.com/quorate/quorate/internal/campaign"
 	"github.com/quorate/quorate/internal/kafkatest/kafkajars"
-	"github.com/quorate/quorate/internal/shared/campaign"
 	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/spec/kraft/catalogue"

@@ -11,11 +11,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/internal/campaign"
 	"github.com/quorate/quorate/internal/kafkatest/jvm"
 	"github.com/quorate/quorate/internal/kafkatest/kafkajars"
 	"github.com/quorate/quorate/internal/kafkatest/native"
 	"github.com/quorate/quorate/internal/kafkatest/peer"
-	"github.com/quorate/quorate/internal/shared/campaign"
 )
 
 // Software is a build that is ready to run.

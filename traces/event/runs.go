@@ -15,14 +15,15 @@ func AppendRun(runs []Run, r Run) []Run {
 // CheckRuns returns an error for a run that readers would refuse: a KRaftVoters run must have exactly one record.
 func CheckRuns(runs []Run) error {
 	for i := range runs {
-		if why := runs[i].wrong(); why != "" {
+		if why := wrongRun(&runs[i]); why != "" {
 			return fmt.Errorf("[%d]: %s", i, why)
 		}
 	}
 	return nil
 }
 
-func (r *Run) wrong() string {
+// wrongRun says why readers refuse a run, or returns "".
+func wrongRun(r *Run) string {
 	if r.Kind == KRaftVoters && r.Count != 1 {
 		return fmt.Sprintf("a run has %d %s records, but each must be in a separate run", r.Count, r.Kind)
 	}

@@ -1,6 +1,6 @@
 // Package kafkalog converts the logs of Apache Kafka's controllers, at TRACE, to a trace.
 //
-// Start at [Read]. Package internal/shared/logline extracts the entries from any layout, and internal/shared/timeline builds the
+// Start at [Read]. Package internal/kafkalogs/logline extracts the entries from any layout, and internal/kafkalogs/timeline builds the
 // timeline that [ReadTimeline] returns.
 //
 // A trace is built from these lines:

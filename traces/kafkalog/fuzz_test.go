@@ -8,8 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/quorate/quorate/internal/kafkalogs/logline"
 	"github.com/quorate/quorate/internal/shared/bundle"
-	"github.com/quorate/quorate/internal/shared/logline"
 	"github.com/quorate/quorate/traces"
 )
 

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/quorate/quorate/internal/shared/logline"
+	"github.com/quorate/quorate/internal/kafkalogs/logline"
 	"github.com/quorate/quorate/traces/event"
 )
 

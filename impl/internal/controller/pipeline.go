@@ -10,7 +10,7 @@ import (
 
 	"github.com/quorate/quorate/impl/image"
 	"github.com/quorate/quorate/impl/node"
-	"github.com/quorate/quorate/internal/shared/observe"
+	"github.com/quorate/quorate/internal/node/observe"
 	"github.com/quorate/quorate/kafka/records"
 )
 

@@ -25,7 +25,7 @@ func TestNoFaultIsStale(t *testing.T) {
 		t.Skip("slow with the race detector")
 	}
 	root := root(t)
-	packages, err := typecheck.Load(root, "./impl/...", "./spec/...", "./internal/shared/host")
+	packages, err := typecheck.Load(root, "./impl/...", "./spec/...", "./internal/node/host")
 	require.NoError(t, err)
 	// check takes the files with a fault, or the error of applying it.
 	check := func(t *testing.T, fault string, changed overlay.Files, err error) (isFresh bool) {

@@ -13,8 +13,8 @@ import (
 
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/kraftd"
+	"github.com/quorate/quorate/internal/node/host"
 	"github.com/quorate/quorate/internal/shared/cmdline"
-	"github.com/quorate/quorate/internal/shared/host"
 )
 
 const nodeDir = "/node"

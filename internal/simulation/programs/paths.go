@@ -4,7 +4,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/quorate/quorate/internal/shared/observe"
+	"github.com/quorate/quorate/internal/node/observe"
 	"github.com/quorate/quorate/internal/simulation/simcluster"
 )
 

@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/quorate/quorate/internal/shared/host"
+	"github.com/quorate/quorate/internal/node/host"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/quorate/quorate/internal/shared/host"
+	"github.com/quorate/quorate/internal/node/host"
 	"github.com/quorate/quorate/internal/simulation/simhost"
 )
 

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/checker/contract"
-	"github.com/quorate/quorate/internal/shared/violations"
+	"github.com/quorate/quorate/internal/conformance/violations"
 	"github.com/quorate/quorate/spec/composed"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/spec/kraft/runner"

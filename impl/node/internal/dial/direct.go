@@ -4,7 +4,7 @@ import (
 	"net"
 	"syscall"
 
-	"github.com/quorate/quorate/internal/shared/observe"
+	"github.com/quorate/quorate/internal/node/observe"
 )
 
 // DirectBytes is the size up to which the loop writes a message itself, which is cheaper than waking

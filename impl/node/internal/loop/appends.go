@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/quorate/quorate/impl/core"
-	"github.com/quorate/quorate/internal/shared/observe"
+	"github.com/quorate/quorate/internal/node/observe"
 )
 
 // A turn takes operations from their queues, and gives them to the core. All appends that wait become one input, and so one

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/quorate/quorate/internal/shared/observe"
+	"github.com/quorate/quorate/internal/node/observe"
 )
 
 // smallRequest is the size up to which a request or a response needs no share of a memory limit. Heartbeats and the

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/node/internal/lifecycle"
 	"github.com/quorate/quorate/impl/wire"
-	"github.com/quorate/quorate/internal/shared/observe"
+	"github.com/quorate/quorate/internal/node/observe"
 )
 
 // pipelinedBytes is the number of unread response bytes at which a connection stops accepting pipelined fetches.

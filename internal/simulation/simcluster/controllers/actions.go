@@ -14,7 +14,7 @@ import (
 
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/wire"
-	"github.com/quorate/quorate/internal/shared/differential"
+	"github.com/quorate/quorate/internal/simulation/differential"
 	"github.com/quorate/quorate/internal/simulation/simcluster"
 )
 

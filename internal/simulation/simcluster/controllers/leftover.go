@@ -8,7 +8,7 @@ import (
 	"path"
 
 	"github.com/quorate/quorate/impl/fs"
-	"github.com/quorate/quorate/internal/shared/differential"
+	"github.com/quorate/quorate/internal/simulation/differential"
 	"github.com/quorate/quorate/internal/simulation/simcluster"
 	"github.com/quorate/quorate/internal/simulation/simhost"
 )

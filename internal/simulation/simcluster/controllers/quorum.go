@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/impl/kraftd"
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/wire"
-	"github.com/quorate/quorate/internal/shared/differential"
+	"github.com/quorate/quorate/internal/simulation/differential"
 	"github.com/quorate/quorate/internal/simulation/simcluster"
 )
 

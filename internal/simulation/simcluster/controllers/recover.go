@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/recovery"
-	"github.com/quorate/quorate/internal/shared/differential"
+	"github.com/quorate/quorate/internal/simulation/differential"
 	"github.com/quorate/quorate/internal/simulation/simcluster"
 	"github.com/quorate/quorate/internal/simulation/simhost"
 )

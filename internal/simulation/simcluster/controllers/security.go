@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"github.com/quorate/quorate/impl/config"
-	"github.com/quorate/quorate/internal/shared/client"
-	"github.com/quorate/quorate/internal/shared/host"
+	"github.com/quorate/quorate/internal/node/client"
+	"github.com/quorate/quorate/internal/node/host"
 	"github.com/quorate/quorate/internal/shared/tlstest"
 	"github.com/quorate/quorate/internal/simulation/simcluster"
 )

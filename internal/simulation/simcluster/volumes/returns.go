@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/replicated"
-	"github.com/quorate/quorate/internal/shared/leaderless"
+	"github.com/quorate/quorate/internal/node/leaderless"
 	"github.com/quorate/quorate/internal/simulation/simcluster"
 	"github.com/quorate/quorate/internal/simulation/simhost"
 )
