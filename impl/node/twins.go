@@ -52,7 +52,7 @@ func (r replicas) Home(p wire.Process) (home server.Home) {
 	default:
 		return home
 	}
-	if s.Leader == p.ID {
+	if s.Leader == p.ID && p.Addr != "" && p.Addr != home.Addr {
 		home.Led = n.start.Add(n.loop.LastContact())
 	}
 	return home
