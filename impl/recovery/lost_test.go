@@ -199,6 +199,13 @@ func TestUnknownEndWithoutAFloorIsALoss(t *testing.T) {
 		require.NoError(t, d.Remove("n1/"+smallfile.StateFile))
 		check(t, d, 1, 2, 3)
 	})
+	t.Run("only an index shows the last segment", func(t *testing.T) {
+		d := cluster(t, laggingLog, laggingLog)
+		require.NoError(t, d.Remove(path.Join(logOfNode1, log.PointFile)))
+		require.NoError(t, d.Remove(path.Join(logOfNode1, quorumstate.FileName)))
+		require.NoError(t, fs.WriteFile(d, path.Join(logOfNode1, "00000000000000000005.index"), nil))
+		check(t, d, 1)
+	})
 	t.Run("Kafka", func(t *testing.T) {
 		d := cluster(t, laggingLog+" +d4", laggingLog, laggingLog+" +d4")
 		require.NoError(t, d.Remove(path.Join(logOfNode1, log.PointFile)))
