@@ -95,12 +95,12 @@ func (r *run) actionName(action int) string {
 	return r.Actions()[action]
 }
 
-func (r *run) undecided(ctx context.Context) *Result {
-	r.result.Explanation = fmt.Sprintf("  the program may be in more than %d states: log more values, hide fewer actions, or raise the limit\n", r.options.MaxCandidates)
+// undecided says why the validation has stopped without a verdict.
+func (r *run) undecided(ctx context.Context) string {
 	if ctx.Err() != nil {
-		r.result.Explanation = "  the validation was interrupted\n"
+		return "  the validation was interrupted\n"
 	}
-	return r.finish(NoVerdict)
+	return fmt.Sprintf("  the program may be in more than %d states: log more values, hide fewer actions, or raise the limit\n", r.options.MaxCandidates)
 }
 
 // miss is a step that nearly explains an event.
@@ -122,7 +122,7 @@ func (r *run) explain(candidates []candidate) string {
 			}
 			r.Steps(c.state, e.action, func(s Step) {
 				r.event = e
-				if r.accept != nil && !r.accept(s) {
+				if !r.accept(s) {
 					return
 				}
 				all := append(misses[e], miss{c.state, s.Label(), r.differences(s, e)})

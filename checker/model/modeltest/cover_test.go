@@ -60,6 +60,9 @@ func TestTimesMustOrderEvents(t *testing.T) {
 		"":                     {event(0, "Get", 0) + event(1, "Put", 0), event(0, "Get", 1)},
 		"leave the order open": {event(0, "Get", 0) + event(1, "Put", 0), event(1, "Get", 0)},
 		"runs backwards":       {event(1, "Get", 0) + event(0, "Put", 0)},
+		"the times \"accepted": {event(1, "Put", 0) + event(0, "Get", 0)},
+		"rejected after":       {event(1, "Put", 0) + event(0, "Put", 1)},
+		"at 1 of 3 events":     {event(0, "Get", 0) + event(1, "Put", 0), strings.Replace(event(1, "Get", 0), "Z", ".123Z", 1)},
 	} {
 		for _, strict := range []bool{false, true} {
 			var readers []io.Reader
@@ -70,6 +73,25 @@ func TestTimesMustOrderEvents(t *testing.T) {
 			require.Contains(t, text, want)
 			require.Equal(t, want != "", err != nil, text)
 		}
+	}
+}
+
+// Lines that have overtaken each other get a verdict if the order of their times agrees, wherever they are in a long log.
+func TestOvertakingLines(t *testing.T) {
+	event := func(micros int, action string, item int) string {
+		return fmt.Sprintf(`{"time":"2026-01-01T00:00:00.%06dZ","msg":%q,"arg":%d}`+"\n", micros, action, item)
+	}
+	var long strings.Builder
+	for i := range 35_000 {
+		long.WriteString(event(10+2*i, "Get", 0) + event(11+2*i, "Put", 0))
+	}
+	for last, want := range map[string]string{
+		event(70_000, "Get", 1): "accepted: 70001 events",
+		event(70_000, "Get", 0): `the lines gives "accepted", but that of the times "rejected"`,
+		event(1, "Get", 1):      "could not be sorted",
+	} {
+		text, _ := modeltest.Validate(t.Context(), poolModel(), modeltest.Logs{Readers: []io.Reader{strings.NewReader(long.String() + last)}})
+		require.Contains(t, text, want)
 	}
 }
 

@@ -100,6 +100,9 @@ func TestUncheckedLogs(t *testing.T) {
 		{modeltest.Logs{Readers: logs(`{"msg":"Acquire","g":{"holders":7}}`)}, modeltest.ErrRejected, "holders = 1"},
 		{modeltest.Logs{Readers: logs(`{"msg":"Acquire","g":{"holders":7}}`), Ignore: []string{"g", "actor"}, Strict: true}, nil, ""},
 		{modeltest.Logs{Readers: logs(`{"msg":"Acquire","id":7}`), Strict: true}, modeltest.ErrNoVerdict, `"id" of Acquire`},
+		{modeltest.Logs{Readers: logs(`{"msg":"Acquire","id":7}`), Ignore: []string{"actor"}}, modeltest.ErrNoVerdict, `"id" of Acquire`},
+		{modeltest.Logs{Readers: logs(`{"msg":"Acquire","actor":0,"id":7}`)}, nil, ""},
+		{modeltest.Logs{Readers: logs(`{"msg":"Acquire","actor":0}{"msg":"s","arg":1}`), Stutter: []string{"s"}}, modeltest.ErrNoVerdict, `"arg" of a stuttering`},
 		{modeltest.Logs{Readers: logs(`{"msg":"Acquire","actor":0}{"msg":"s","actor":1}`), Stutter: []string{"s"}}, nil, `"actor" was not compared in`},
 		{modeltest.Logs{Readers: logs(`{"msg":"Acquire","actor":0,"bytes":"AQI="}{"msg":"Rel`)}, nil, "cut off"},
 		{modeltest.Logs{Readers: logs(`{"msg":"Release","holders":1}`), Hidden: []string{"Acquire"}}, modeltest.ErrRejected, "violates Exclusive"},
@@ -152,7 +155,7 @@ func TestLogOracle(t *testing.T) {
 			}
 			return len(a)+len(b) == 0 || takes(a, b) || takes(b, a) || fits(table[0][s], hidden+1, a, b)
 		}
-		text, err := modeltest.Validate(t.Context(), m, modeltest.Logs{Readers: logs(texts[:]...), Hidden: []string{"A0"}, Unordered: true})
+		text, err := modeltest.Validate(t.Context(), m, modeltest.Logs{Readers: logs(texts[:]...), Hidden: []string{"A0"}, Unordered: true, Ignore: []string{"other"}})
 		require.Equal(t, map[bool]error{false: modeltest.ErrRejected}[fits(0, 0, events[0], events[1])], err, "seed %d: %s", seed, text)
 	}
 }
