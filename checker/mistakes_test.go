@@ -2,6 +2,7 @@ package checker_test
 
 import (
 	"context"
+	"fmt"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -18,6 +19,7 @@ import (
 	"github.com/quorate/quorate/checker/examples/lease"
 	"github.com/quorate/quorate/checker/examples/mutex"
 	"github.com/quorate/quorate/checker/examples/twophase"
+	"github.com/quorate/quorate/checker/model"
 	"github.com/quorate/quorate/checker/module"
 )
 
@@ -299,6 +301,27 @@ func TestGoalInLargeModule(t *testing.T) {
 	}
 	(&fault{"one model", large, 0, "Goals that this model never reaches: 1. check -module m fails unless"}).try(t, "check -model a")
 	(&fault{"all models", large, 1, "no model of m reaches TwoBelieve"}).try(t, "check -json")
+}
+
+// check -model fails for an action that no model of the module takes, as check does.
+func TestActionThatIsNeverTaken(t *testing.T) {
+	counters := func(limits ...int) func() *module.Module {
+		return func() *module.Module {
+			return model.Module(func(c *model.Config) *model.Model[int] {
+				limit := c.Int("limit", 1)
+				for i, limit := range limits {
+					c.Named(fmt.Sprint("size", i), map[string]int{"limit": limit}, 0)
+				}
+				m := model.New("counter", 0)
+				m.Action("Add", func(n *int) bool { *n++; return *n <= limit })
+				m.Action("Reset", func(n *int) bool { was := *n; *n = 0; return was == 2 })
+				m.Invariant("Small", func(n *int) bool { return *n <= limit })
+				return m
+			})
+		}
+	}
+	(&fault{"no model takes it", counters(1, 1), 1, "no model of counter takes Reset"}).try(t, "check -model size0")
+	(&fault{"another model takes it", counters(1, 2), 0, "holds"}).try(t, "check -model size0")
 }
 
 // A bound that blocks every step is legal if the user has set it.

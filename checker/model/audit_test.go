@@ -153,6 +153,11 @@ func TestPassAccountsForTheModel(t *testing.T) {
 			m.Action("Beat", func(s *postOffice) bool { s.Record = 1 - s.Record; return true })
 			m.AtEnd("Done", func(*postOffice) bool { return false })
 		},
+		"Done: no state was an end, so only the liveness": func(m *model.Model[postOffice], _ *offices) {
+			m.Action("Beat", func(s *postOffice) bool { s.Record = 1 - s.Record; return true }).Fair()
+			m.AtEnd("Done", func(*postOffice) bool { return false })
+			m.Eventually("Beats", func(s *postOffice) bool { return s.Record == 1 })
+		},
 		"Done: some states were an end": func(m *model.Model[postOffice], _ *offices) {
 			m.Action("Idle", func(*postOffice) bool { return true })
 			m.AtEnd("Done", func(s *postOffice) bool { return s.Nodes[0] == 2 })
