@@ -200,6 +200,26 @@ func TestMissingFile(t *testing.T) {
 	}
 }
 
+// A voter's files may lack a few last events, but not those of seconds.
+func TestFilesThatEndEarly(t *testing.T) {
+	r := load(t, rotating, ".ndjson", false)
+	files := r.nodes[2]
+	last := files[len(files)-1]
+	last.content = last.content[:len(last.content)*9/10]
+	for kept, want := range map[int]traces.Verdict{len(files): traces.Accepted, 2: traces.Undecided} {
+		r.nodes[2] = files[:kept]
+		dir := layout{}.place(r, ".", 1, 2, 3).write(t)
+		got, err := judge.Stream(t.Context(), traces.Stream{Paths: []string{dir}}, traces.Options{})
+		require.NoError(t, err)
+		assert.Equal(t, want, got.Verdict(), "%d files", kept)
+		assert.Equal(t, want != traces.Accepted, slices.Equal(got.Traces.Stats.Stream.EndEarly, []int32{3}))
+
+		got, err = judge.Stream(t.Context(), traces.Stream{Paths: []string{dir}}, traces.Options{Without: []string{traces.LogEnd}})
+		require.NoError(t, err)
+		assert.Equal(t, traces.Accepted, got.Verdict())
+	}
+}
+
 // Following does not wait for the end of a line that is too long already.
 func TestEndlessLine(t *testing.T) {
 	header, _, _ := bytes.Cut(load(t, sameIDs, ".ndjson", false).nodes[0][0].content, []byte("\n"))
