@@ -126,6 +126,21 @@ func TestHistoriesBehindLinks(t *testing.T) {
 	assert.Contains(t, stderr, "client-2.ndjson")
 }
 
+// Jepsen repeats each key's operations in a folder. A key that is never read has no verdict by itself.
+func TestCopiesOfKeysAreLeftOut(t *testing.T) {
+	op := func(f, argument, result string) string {
+		return fmt.Sprintf("{:process 0 :type :invoke :f %s :value %s}\n{:process 0 :type :ok :f %[1]s :value %[3]s}\n", f, argument, result)
+	}
+	files := map[string]string{
+		"test/history.edn":               op(":write", "[1 5]", "[1 5]") + op(":write", "[2 6]", "[2 6]") + op(":read", "[2 nil]", "[2 6]"),
+		"test/independent/1/history.edn": op(":write", "5", "5"),
+	}
+	for folder, want := range map[string]int{"test": exitHolds, "test/independent": exitLimit} {
+		code, output := checkFiles(t, files, folder)
+		assert.Equal(t, want, code, output)
+	}
+}
+
 // A history of Jepsen does not say how its registers begin, and its values are equal as Clojure's are.
 func TestValuesOfJepsen(t *testing.T) {
 	op := func(f, argument, result string) string {
