@@ -75,22 +75,3 @@ func printEvents(w io.Writer, result programs.Result) {
 		fmt.Fprintln(w, " ", e)
 	}
 }
-
-func (p *programRuns) commandOf(job programs.Job, exact bool) string {
-	line := fmt.Sprintf("tracegen sim -programs %s -seeds %d -exact=%v", job.Program, job.Seed, exact)
-	for _, name := range []string{"damage", "failing-calls", "ticks", "voters"} {
-		if p.flags.Changed(name) {
-			line += fmt.Sprintf(" -%s=%v", name, p.flags.Lookup(name).Value)
-		}
-	}
-	if job.Hostile != exact {
-		line += fmt.Sprint(" -hostile=", job.Hostile)
-	}
-	if job.Schedule > 0 {
-		line += fmt.Sprint(" -schedule=", job.Schedule)
-	}
-	if len(job.Skip) > 0 {
-		line += fmt.Sprint(" -skip=", job.Skip)
-	}
-	return line + " -out DIR"
-}

@@ -28,7 +28,7 @@ import (
 
 // programFlags lists the flags that apply to -programs. The others configure the simulator of the core.
 var programFlags = []string{
-	"all-met", "check", "damage", "exact", "failing-calls", "for", "hostile", "json", "keep-going", "no-events", "out", "parallel", "programs", "quiet", "script",
+	"all-met", "check", "damage", "exact", "failing-calls", "for", "hostile", "json", "keep-going", "kips", "no-events", "out", "parallel", "programs", "quiet", "script",
 	"schedule", "seeds", "shrink", "sim", "skip", "ticks", "twice", "voters",
 }
 
@@ -86,6 +86,8 @@ func (s *simulation) newProgramRuns(out string) (p *programRuns, err error) {
 	case err != nil:
 	case s.damage && isScripted:
 		err = fmt.Errorf("-damage: not with -programs %s", s.programs)
+	case s.flags.Changed("kips") && (s.programs == programs.Starts || s.programs == programs.Settings):
+		err = fmt.Errorf("-kips: not with -programs %s, whose scripts follow models without drafts", s.programs)
 	case s.failingCalls && (isScripted || s.damage):
 		err = errors.New("-failing-calls: only with kraftd, memory and disk, and not with -damage")
 	case s.exact:
@@ -112,7 +114,7 @@ func (s *simulation) runPrograms(out string, base sim.Config, seeds [][2]uint64,
 	defer stop()
 	s.checking.forEachSeed(ctx, seeds, p.enough, func(seed uint64) {
 		err := p.runJob(out, programs.Job{
-			Program: p.names[seed%uint64(len(p.names))], Seed: seed, Voters: base.Voters, Skip: base.Skip,
+			Program: p.names[seed%uint64(len(p.names))], Seed: seed, Voters: base.Voters, Skip: base.Skip, KIPs: s.withSeed(base, seed).KIPs,
 			Damage: s.damage, FailingCalls: s.failingCalls, Hostile: s.hostile, Schedule: s.schedule,
 			Duration: cmp.Or(time.Duration(s.ticks)*time.Millisecond, defaultFaultTime),
 		})

@@ -46,37 +46,3 @@ func kindOf(broken error) string {
 	}
 	return numbers.ReplaceAllString(line, "#")
 }
-
-// line returns the command line that reproduces a run.
-func (s *simulation) line(cfg *sim.Config) string {
-	line := fmt.Sprintf("tracegen sim -check -seeds %d", cfg.Seed)
-	add := func(name string, is bool, value any) {
-		if is {
-			line += fmt.Sprintf(" -%s=%v", name, value)
-		}
-	}
-	for _, name := range []string{"lose-disks", "no-events", "no-faults", "plain", "prevote", "ticks", "twice"} {
-		add(name, s.flags.Changed(name), s.flags.Lookup(name).Value)
-	}
-	add("voters", cfg.Voters > 0, cfg.Voters)
-	add("observers", cfg.Observers != 0, cfg.Observers)
-	add("clients", cfg.Clients > 0, cfg.Clients)
-	add("steps", cfg.Steps > 0, cfg.Steps)
-	add("heals", cfg.Heals != 1, cfg.Heals)
-	add("no-snapshots", !cfg.Snapshots, true)
-	add("no-pauses", !cfg.Pauses, true)
-	add("members", cfg.Members, true)
-	add("slow-links", cfg.SlowLinks, true)
-	add("begins-static", cfg.Members && cfg.BeginsStatic, true)
-	switch only := cfg.Without.Others(); {
-	case cfg.Without == 0:
-	case only == 0:
-		add("only", true, "none")
-	case len(only.String()) < len(cfg.Without.String()):
-		add("only", true, only)
-	default:
-		add("without", true, cfg.Without)
-	}
-	add("skip", len(cfg.Skip) > 0, cfg.Skip)
-	return line + " -out DIR"
-}

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/quorate/quorate/checker/linear"
+	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/sim"
 	"github.com/quorate/quorate/internal/campaign"
 	"github.com/quorate/quorate/internal/shared/cmdline"
@@ -57,7 +58,7 @@ func (s *simulation) register(cmd *cobra.Command) {
 		flags.IntVar(&s.base.Observers, "observers", 0, "number of observers, up to 9, or -1 for none (default: by seed)")
 		flags.IntVar(&s.base.Clients, "clients", 0, "number of clients (default: by seed)")
 		flags.StringVar(&s.preVote, "prevote", "", "use Pre-Vote: on or off (default: by seed)")
-		flags.StringSliceVar(&s.base.KIPs, "kips", nil, "drafts that the replicas enable, such as 1204; in every third seed only half of them do")
+		flags.StringSliceVar(&s.base.KIPs, "kips", nil, "drafts that the replicas enable, such as 1204; in some seeds only half of them do (default: all of this build, in odd seeds)")
 		flags.BoolVar(&s.noSnapshots, "no-snapshots", false, "take no snapshots, so every log starts at 0")
 		flags.BoolVar(&s.base.Members, "members", false, "keep the voter set in the log, and change it (KIP-853)")
 		flags.BoolVar(&s.base.BeginsStatic, "begins-static", false, "with -members: voters are static until a leader upgrades kraft.version")
@@ -127,6 +128,15 @@ func (s *simulation) config() (sim.Config, error) {
 	return c, err
 }
 
+// withSeed returns the configuration of one run. Without -kips, every other run has the build's drafts, so that make check judges them.
+func (s *simulation) withSeed(cfg sim.Config, seed uint64) sim.Config {
+	cfg.Seed = seed
+	if !s.flags.Changed("kips") && seed%2 == 1 {
+		cfg.KIPs = core.Drafts()
+	}
+	return cfg
+}
+
 func (s *simulation) run(out string, stdout, stderr io.Writer) (int, error) {
 	base, err := s.config()
 	if err != nil {
@@ -151,8 +161,7 @@ func (s *simulation) run(out string, stdout, stderr io.Writer) (int, error) {
 	code := exitOK
 	var total sim.Stats
 	for seed := range campaign.SeedsOf(seeds, func() bool { return false }) {
-		cfg := base
-		cfg.Seed = seed
+		cfg := s.withSeed(base, seed)
 		stats, broken, err := s.record(out, cfg, stdout)
 		if err != nil {
 			return exitUsage, err

@@ -103,7 +103,7 @@ func (job Job) perform() (Result, error) {
 	unit := job.unit()
 	duration := max(job.Duration, job.Duration*(unit/fetchTimeout)) // so that a long timeout has as many faults
 	run := simcluster.Run(simcluster.Config{
-		Hostile: job.Hostile && !job.Damage && script == nil, Schedule: job.Schedule, FailingCalls: job.FailingCalls,
+		Hostile: job.Hostile && !job.Damage && script == nil, Schedule: job.Schedule, KIPs: job.KIPs, FailingCalls: job.FailingCalls,
 		Seed: job.Seed, Voters: job.Voters, Unit: unit, Duration: duration, Operator: script == nil, Script: script,
 		DamageTrial: job.Damage, BoundLatency: !job.Damage && script == nil, Production: true, Record: true, Log: os.Stdout,
 		Omit: func(e simcluster.Event) bool {

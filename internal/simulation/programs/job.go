@@ -37,6 +37,8 @@ type Job struct {
 	Schedule uint64
 	Voters   int // 0: by seed
 	Duration time.Duration
+	// KIPs is that of [simcluster.Config].
+	KIPs []string
 	// Hostile is that of [simcluster.Config].
 	Hostile bool
 	// Damage makes the run a damage trial.

@@ -36,7 +36,7 @@ func (job Job) performVolumes() (Result, error) {
 	if job.Program == Returns {
 		perform = volumes.RunReturn
 	}
-	run, isKraftd := perform(simcluster.Config{Seed: job.Seed, Schedule: job.Schedule, Voters: job.Voters, Production: true, Log: os.Stdout})
+	run, isKraftd := perform(simcluster.Config{Seed: job.Seed, Schedule: job.Schedule, Voters: job.Voters, KIPs: job.KIPs, Production: true, Log: os.Stdout})
 	var err error
 	if run.Record {
 		err = Validate(run, job.Dir, isKraftd)

@@ -42,6 +42,8 @@ type Config struct {
 	// Production lets the seed draw circumstances (circumstances.go), and adds the checks of resources and availability. Those
 	// need a Unit of at least two seconds.
 	Production bool
+	// KIPs names the drafts that the nodes enable. See [Config.DraftsOf].
+	KIPs []string
 	// Schedule selects one of the orders of goroutines that a seed has.
 	Schedule uint64
 	// BoundLatency fails a run whose commits are slow without a fault. It suits only small records.
@@ -52,6 +54,14 @@ type Config struct {
 	Record bool
 	// Log receives the logs of the nodes and the events. It may be nil.
 	Log io.Writer
+}
+
+// DraftsOf returns the drafts that a node enables. In one seed of five, only every other node has them, as during an upgrade.
+func (c *Config) DraftsOf(n *Node) []string {
+	if c.Seed%5 == 0 && n.ID%2 == 0 {
+		return nil
+	}
+	return c.KIPs
 }
 
 // Program is what the nodes of a cluster run, with its clients.

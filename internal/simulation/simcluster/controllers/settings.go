@@ -90,6 +90,14 @@ func (s Settings) Record(file string) Settings {
 	return s
 }
 
+// Drafts makes the node enable some drafts, if there are any.
+func (s Settings) Drafts(kips []string) Settings {
+	if len(kips) > 0 {
+		s["quorate.kips"] = strings.Join(kips, ",")
+	}
+	return s
+}
+
 func (s Settings) render() (file []byte) {
 	for _, key := range slices.Sorted(maps.Keys(s)) {
 		file = fmt.Appendf(file, "%s=%s\n", key, strings.ReplaceAll(fmt.Sprint(s[key]), "\n", `\n`))

@@ -74,7 +74,7 @@ func (k *Program) drawSetup() {
 // properties returns a node's configuration, with the current addresses of the voters.
 func (k *Program) properties(n *simcluster.Node) Settings {
 	voters := k.c.VoterNodes()
-	s := maps.Clone(k.settings).Controller(n).Quorum(k.dynamic, voters...).Record(k.c.TraceFile(n))
+	s := maps.Clone(k.settings).Controller(n).Quorum(k.dynamic, voters...).Record(k.c.TraceFile(n)).Drafts(k.c.DraftsOf(n))
 	s["quorate.metrics.listener"] = n.Name + httpPort
 	if k.brokers[n] {
 		s.Broker(n)

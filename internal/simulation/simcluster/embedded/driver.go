@@ -61,7 +61,7 @@ func (e *Program) config(n *simcluster.Node, m *machine) replicated.Config {
 	return replicated.Config{
 		ID: n.ID, Dir: simcluster.DataDir, Addr: n.Addr(), Machine: m.forNode(), SnapshotBytes: e.LogBytes,
 		Logger: slog.New(slog.NewTextHandler(e.c.Output(m.process), &slog.HandlerOptions{ReplaceAttr: m.noteLeader(n.ID)})),
-		Tune:   func(cfg *node.Config) { e.tune(cfg, m) },
+		Tune:   func(cfg *node.Config) { e.tune(cfg, n, m) },
 	}
 }
 
@@ -75,13 +75,13 @@ func (m *machine) noteLeader(id int) func([]string, slog.Attr) slog.Attr {
 	}
 }
 
-func (e *Program) tune(cfg *node.Config, m *machine) {
+func (e *Program) tune(cfg *node.Config, n *simcluster.Node, m *machine) {
 	t := e.Timeouts
 	cfg.Host, cfg.CheckEvery = m.process.Host, cmp.Or(e.CheckEvery, cfg.CheckEvery)
 	cfg.Core = core.Config{
 		FetchTimeout: ticks(t.Fetch), RequestTimeout: ticks(t.Request),
 		ElectionTimeout: ticks(t.Election), ElectionBackoffMax: ticks(t.BackoffMax),
-		MaxFetchBytes: e.maxFetchBytes, MaxSnapshotBytes: e.maxSnapshotBytes,
+		MaxFetchBytes: e.maxFetchBytes, MaxSnapshotBytes: e.maxSnapshotBytes, KIPs: e.c.DraftsOf(n),
 	}
 	if e.LogBytes > 0 {
 		cfg.Log.SegmentBytes, cfg.Retention = e.LogBytes, snapshot.Retention{MaxBytes: 2 * e.LogBytes, MaxMs: -1}

@@ -38,7 +38,7 @@ func (k *kraftd) serve(n *simcluster.Node, p *simhost.Process) error {
 		"quorate.format": k.plan.format, "quorate.unformatted.voters": k.plan.unformatted,
 		"quorate.check.interval.ms": k.plan.checkEvery.Milliseconds(),
 	}
-	s.Controller(n).Quorum(!k.plan.static, k.Nodes...).Record(k.TraceFile(n))
+	s.Controller(n).Quorum(!k.plan.static, k.Nodes...).Record(k.TraceFile(n)).Drafts(k.DraftsOf(n))
 	s.Timeouts(simcluster.ScaledTimeouts(unit)).LogBytes(k.plan.logBytes)
 	if k.plan.discovers {
 		s[controllers.UnstableKey], s[controllers.ReleaseKey] = true, metadata.ClusterIDVersion
