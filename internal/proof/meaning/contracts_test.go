@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"reflect"
 	"runtime"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -164,6 +165,22 @@ func call(f any, args []reflect.Value) []reflect.Value {
 	return []reflect.Value{copies[0].Elem()}
 }
 
+// storedAnew returns arguments in which each log has the same records, but has been appended to an empty large log.
+func storedAnew(args []reflect.Value) []reflect.Value {
+	args = slices.Clone(args)
+	for i, a := range args {
+		if l, ok := reflect.Indirect(a).Interface().(Log); ok {
+			fresh := values.NewLargeLog()
+			fresh.AppendAll(&l)
+			args[i] = reflect.ValueOf(&fresh)
+			if a.Kind() != reflect.Pointer {
+				args[i] = args[i].Elem()
+			}
+		}
+	}
+	return args
+}
+
 // fitsModel runs f, unless a value outgrows what a model may hold. The checker stops then.
 func fitsModel(f func()) {
 	defer func() {
@@ -198,6 +215,9 @@ func (e *examples) checkCall(t *testing.T, c Contract, args []reflect.Value) {
 	name := runtime.FuncForPC(reflect.ValueOf(c.Of).Pointer()).Name()
 	results := call(c.Of, args)
 	e.note(results...)
+	if !c.SeesStorage {
+		require.Equal(t, contents(results...), contents(call(c.Of, storedAnew(args))...), "%s of %v", name, contents(args...))
+	}
 	for _, condition := range []any{c.Ensures, c.Details} {
 		if condition != nil && !call(condition, append(args, results...))[0].Bool() {
 			require.Fail(t, "a contract is false", "%s of %v is %v", name, contents(args...), contents(results...))
