@@ -30,7 +30,7 @@ const (
 	// mappedRoot is the host's id of root in the namespaces. It has no rights on the host.
 	mappedRoot = 100_000
 	// released is the commit whose chart and image the long test begins with.
-	released = "7fd46964"
+	released = "dad1a834"
 
 	pauseProgram = "package main\n\nimport \"time\"\n\nfunc main() { time.Sleep(1 << 62) }\n"
 )

@@ -31,7 +31,7 @@ repeat: ## Repeat the tests that start processes or use the real clock, under lo
 	@GOMEMLIMIT=$(TESTLIMIT) GOGC=$(TESTGOGC) $(call script,repeat) $(REPEATS) $(JOBS) \
 		'$(if $(PACKAGES),./,$(TESTED))' $(or $(PACKAGES),./...)
 
-wrappers: ## Test the modules that wrap cloud stores, bbolt, etcd's raft and the peers of benchmarks
+wrappers: ## Test the modules that wrap cloud stores, bbolt, SQLite, etcd's raft and the peers of benchmarks
 	@$(call in_modules,$(WRAPPERS)) env $(TEST) $(TESTFLAGS) ./...
 	@cd checker/examples/etcdraft && $(TEST) -tags with_tla -run TestModel $(TESTFLAGS) ./...
 
