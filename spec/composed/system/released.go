@@ -13,8 +13,8 @@ import (
 // firstWithKIP1170 is the first release whose Formatter writes the bootstrap records to the zero checkpoint.
 const firstWithKIP1170 released.Release = 404
 
-// KafkaController returns the controller of a release, for [bootstrap.ModuleWithReleases]. Its arguments are those of
-// [kraft.SelectDifferences].
+// KafkaController returns the controller of a release, for [bootstrapsystem.ModuleWithReleases]. Its arguments are those of
+// [kraftsystem.SelectDifferences].
 func KafkaController(release, fixed string) (bootstrapsystem.Kafka, error) {
 	d, err := kraftsystem.SelectDifferences(release, fixed)
 	if err != nil {
