@@ -19,6 +19,14 @@ func TestSourceHasAllThatIsDerivedFrom(t *testing.T) {
 	assert.Contains(t, update.Files["digest_derived.go"], derivedFrom, "run make protocol, or embed each input of package tables")
 }
 
+func TestEachSystemTestsItsTables(t *testing.T) {
+	for _, subject := range []string{"kraft", "bootstrap", "clusterid", "composed"} {
+		out, err := exec.CommandContext(t.Context(), "go", "list", "-deps", "./"+subject+"/system").Output()
+		require.NoError(t, err)
+		assert.Contains(t, string(out), "github.com/quorate/quorate/spec\n", subject)
+	}
+}
+
 func TestStaleTablesStopAProgram(t *testing.T) {
 	testlevel.Require(t, testlevel.Merge)
 	draft := overlay.Files{"spec/kraft/kip0.go": "package kraft\n\nfunc (c *Ctx) Nap(r *Replica) bool { return true }\n"}

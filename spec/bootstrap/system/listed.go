@@ -2,6 +2,7 @@ package system
 
 import (
 	"github.com/quorate/quorate/checker/module"
+	_ "github.com/quorate/quorate/spec" // it stops a program whose tables are stale
 	"github.com/quorate/quorate/spec/bootstrap"
 )
 

@@ -38,16 +38,24 @@ type declaration struct {
 // sortedDirective matches the directive of a sorted formula. Its groups are the verb, and the property of a part.
 var sortedDirective = regexp.MustCompile(`^//spec:(always|invariant|part) +([^:]*):.*\bsorted\b`)
 
-// unargued names the first declaration that differs from the argued one, and the guarantees concerned. It is "" if there is none.
+// unargued names the first declaration that differs from the argued one, and the guarantees concerned, or one that is gone. It is ""
+// if there is none.
 func (c *compiled) unargued() string {
 	known := strings.Split(strings.ReplaceAll(argued, "\r\n", "\n"), "\n")
 	users := c.arguedDeclarations()
+	var present []string
 	for _, d := range slices.SortedFunc(maps.Keys(users), byName) {
-		if !slices.Contains(known, c.lineOf(d)) {
+		if present = append(present, c.lineOf(d)); !slices.Contains(known, c.lineOf(d)) {
 			at := c.positions.PositionFor(d.node.Pos(), false)
 			return fmt.Sprintf("%s (%s:%d) has changed since a maintainer has argued that sorting by epoch hides no violation, so there "+
 				"is no verdict on %s (docs/rounds.md#after-a-change-of-the-history-or-a-guarantee)",
 				d.name, at.Filename, at.Line, strings.Join(users[d], ", "))
+		}
+	}
+	for _, line := range known {
+		if name, _, _ := strings.Cut(line, " "); name != "" && !slices.Contains(present, line) {
+			return name + " is no longer part of the protocol's sorted guarantees, although the argument rests on it, so there is no " +
+				"verdict (docs/rounds.md#after-a-change-of-the-history-or-a-guarantee)"
 		}
 	}
 	return ""

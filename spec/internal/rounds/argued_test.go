@@ -71,3 +71,13 @@ func TestOnlyArguedDeclarationsMatter(t *testing.T) {
 		})
 	}
 }
+
+// In a draft's file, a guarantee of the protocol could change without a trace.
+func TestArguedFormulaCannotBecomeADraft(t *testing.T) {
+	files := withCode(t, "return true", "")
+	files["kip_invariants.go"] = files["invariants.go"]
+	delete(files, "invariants.go")
+	compiled, err := compileSource(files)
+	require.NoError(t, err)
+	assert.Contains(t, compiled.unargued(), "is no longer part of the protocol's sorted guarantees")
+}

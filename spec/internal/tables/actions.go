@@ -57,9 +57,33 @@ func (p *protocol) readActions() {
 			p.readAction(fn, all[2:])
 		}
 	}
+	p.refuseUnused()
 	for _, a := range p.Actions {
 		p.readKind(a, a.Handles)
 		p.readKind(a, a.Sends)
+	}
+}
+
+// usedElsewhere has the methods of Ctx that only other packages call.
+var usedElsewhere = []string{"OmitLeader", "ReadVoters"}
+
+// refuseUnused refuses each exported method of Ctx that is neither an action nor a helper. Its author has meant it as an action, and
+// models would hold without taking it.
+func (p *protocol) refuseUnused() {
+	used := slices.Clone(usedElsewhere)
+	for _, file := range p.parsed {
+		for n := range ast.Preorder(file) {
+			if selector, ok := n.(*ast.SelectorExpr); ok {
+				used = append(used, selector.Sel.Name)
+			}
+		}
+	}
+	for _, fn := range p.functions {
+		isOfCtx := fn.Recv != nil && typeName(fn.Recv.List[0].Type) == "Ctx"
+		if name := fn.Name.Name; isOfCtx && fn.Name.IsExported() && p.actionOf(fn) == nil && !slices.Contains(used, name) {
+			p.refuse(fn, `%s is no action, and nothing calls it: write func (c *Ctx) %[1]s(r *Replica, …) bool, `+
+				`and do not begin its comment with "%[1]s reports whether"`, name)
+		}
 	}
 }
 

@@ -54,8 +54,10 @@ func (p *protocol) readFieldsOfArgs(a *action) {
 
 // offer is the entry of an action in the table offers of package system.
 type offer struct {
-	// accounted has the parameters that the entry chooses, or leaves at zero for a stated reason.
-	accounted []string
+	// chosen has the parameters that the entry says it chooses, and left those that stay zero for a stated reason.
+	chosen, left []string
+	// hasParams is set if the entry lists values.
+	hasParams bool
 	// isOrdered is set if package system takes the action by its name, and so chooses no parameter by itself.
 	isOrdered bool
 }
@@ -78,12 +80,17 @@ func (p *protocol) readOffers() map[string]offer {
 			if !ok {
 				continue
 			}
-			switch value := p.code(setting.Value); typeName(setting.Key) {
+			value := p.code(setting.Value)
+			names, _ := strconv.Unquote(value) // anything but a literal names no parameter
+			switch typeName(setting.Key) {
 			case "ordered":
 				o.isOrdered = value == "true"
-			case "chooses", "leaves":
-				names, _ := strconv.Unquote(value) // anything but a literal names no parameter
-				o.accounted = append(o.accounted, strings.Fields(names)...)
+			case "params":
+				o.hasParams = value != "nil"
+			case "chooses":
+				o.chosen = strings.Fields(names)
+			case "leaves":
+				o.left = strings.Fields(names)
 			}
 		}
 		offers[strings.TrimPrefix(p.code(entry.Key), "kraft.Action")] = o
@@ -96,12 +103,22 @@ func (p *protocol) refuseUnchosen() {
 	offers := p.readOffers()
 	for _, a := range p.Actions {
 		o := offers[a.Name]
+		hasValues := o.hasParams || p.hasCaseFor(a)
 		for _, name := range a.Params {
-			isDerived := !o.isOrdered && slices.Contains(ofAnyReplica, name)
-			if !isDerived && !slices.Contains(o.accounted, name) {
+			isDerived := !o.isOrdered && slices.Contains(ofAnyReplica, name) && !slices.Contains(o.chosen, name)
+			if isChosen := hasValues && slices.Contains(o.chosen, name); !isDerived && !isChosen && !slices.Contains(o.left, name) {
 				p.refuse(a.readAt[name], "no model chooses the parameter %s of %s, so it would always be zero: "+
 					"give the action params and chooses in spec/%s", name, a.Name, offersFile)
 			}
 		}
 	}
+}
+
+// hasCaseFor reports whether System.chosen lists the values of an action's parameters itself.
+func (p *protocol) hasCaseFor(a *action) bool {
+	chosen := p.byName["System.chosen"]
+	return chosen != nil && slices.ContainsFunc(slices.Collect(ast.Preorder(chosen)), func(n ast.Node) bool {
+		selector, ok := n.(*ast.SelectorExpr)
+		return ok && selector.Sel.Name == "Action"+a.Name
+	})
 }

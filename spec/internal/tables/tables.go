@@ -79,6 +79,11 @@ func Derive(spec fs.FS) (*Update, error) {
 	if err != nil {
 		return nil, err
 	}
+	for _, name := range slices.Sorted(maps.Keys(texts)) {
+		if strings.HasSuffix(name, "_derived.go") && files[name] == "" {
+			return nil, fmt.Errorf("spec/%s has the name of a generated file, so its declarations are not read: rename it", name)
+		}
+	}
 	maps.DeleteFunc(files, func(name, text string) bool { return texts[name] == text })
 	maps.Copy(texts, files)
 
