@@ -157,7 +157,7 @@ func killedBinary(t *testing.T, path string, node Node, events ...Event) {
 // An event survives the process once Write returns, and the next incarnation appends after it.
 func TestBinarySurvives(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "node-1"+BinaryExt)
-	node := Node{1, "kQ"}
+	node := Node{ID: 1, Dir: "kQ"}
 	last, found, err := Last(path)
 	require.NoError(t, err)
 	require.False(t, found)
@@ -186,7 +186,7 @@ func TestBinarySurvives(t *testing.T) {
 	require.Zero(t, torn)
 	require.Equal(t, [][2]int64{{1, 1}, {1, 2}, {1, 3}, {2, 1}}, got)
 
-	_, err = OpenAppend(path, Node{2, "kQ"})
+	_, err = OpenAppend(path, Node{ID: 2, Dir: "kQ"})
 	require.ErrorContains(t, err, `the file belongs to node 1 (directory "kQ"), not to node 2`)
 	_, err = Create(path, node)
 	require.ErrorIs(t, err, os.ErrExist)
@@ -240,7 +240,7 @@ func TestBinaryClosed(t *testing.T) {
 // from values that cannot be verified.
 func TestBinaryReaderRefuses(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "node-1"+BinaryExt)
-	killedBinary(t, path, Node{1, "kQ"}, at(1, 1, 1), at(1, 2, 1), at(1, 3, 2))
+	killedBinary(t, path, Node{ID: 1, Dir: "kQ"}, at(1, 1, 1), at(1, 2, 1), at(1, 3, 2))
 	end := int(binary.LittleEndian.Uint64([]byte(read(t, path))[endPos:]))
 	b := []byte(read(t, path))[:end]
 	for n := range b {
@@ -273,11 +273,11 @@ func TestBinaryReaderRefuses(t *testing.T) {
 
 func FuzzBinaryFile(f *testing.F) {
 	dir := f.TempDir()
-	w, err := Create(filepath.Join(dir, "seed"+BinaryExt), Node{1, "kQ"})
+	w, err := Create(filepath.Join(dir, "seed"+BinaryExt), Node{ID: 1, Dir: "kQ"})
 	require.NoError(f, err)
 	for seq := range int64(3) {
 		e := at(1, seq+1, 1)
-		e.Node = Node{1, "kQ"}
+		e.Node = Node{ID: 1, Dir: "kQ"}
 		require.NoError(f, w.Write(&e))
 	}
 	require.NoError(f, w.Close())
@@ -300,7 +300,7 @@ func FuzzBinaryFile(f *testing.F) {
 		if _, _, err := Last(path); err != nil {
 			return
 		}
-		if w, err := OpenAppend(path, Node{1, "kQ"}); err == nil {
+		if w, err := OpenAppend(path, Node{ID: 1, Dir: "kQ"}); err == nil {
 			require.NoError(t, w.Close())
 		}
 	})
