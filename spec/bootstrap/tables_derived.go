@@ -10,7 +10,7 @@ import (
 const NumActions = BeginFormat + 28
 
 func (a Action) String() string {
-	return [NumActions]string{
+	return [...]string{
 		BeginFormat:        "BeginFormat",
 		WriteZeroPart:      "WriteZeroPart",
 		FlushZeroPart:      "FlushZeroPart",

@@ -10,7 +10,7 @@ import (
 const NumActions = Start + 25
 
 func (a Action) String() string {
-	return [NumActions]string{
+	return [...]string{
 		Start:                "Start",
 		WriteMeta:            "WriteMeta",
 		FlushMeta:            "FlushMeta",

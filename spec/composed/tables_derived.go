@@ -16,7 +16,7 @@ func (a Action) String() string {
 	if a < Replay {
 		return kraft.ActionID(a).String()
 	}
-	return [NumActions]string{
+	return [...]string{
 		Replay:            "Replay",
 		Claim:             "Claim",
 		StepDown:          "StepDown",
