@@ -21,7 +21,6 @@ import (
 	"github.com/quorate/quorate/internal/campaign"
 	"github.com/quorate/quorate/internal/kafkatest/kafkajars"
 	"github.com/quorate/quorate/internal/shared/testlevel"
-	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/spec/kraft/catalogue"
 	"github.com/quorate/quorate/spec/kraft/models"
 	"github.com/quorate/quorate/spec/kraft/system"
@@ -67,7 +66,7 @@ func TestBugsOnKafka(t *testing.T) {
 			assert.Equal(t, bug.In(lab.Releases()), o.Shows(bug.Name) != nil, "%s in %s", bug.Name, lab.Releases())
 			assert.False(t, o.HasNew(), "%s in %s: %v", bug.Name, lab.Releases(), o.Findings)
 			// Before 4.1, the second half of one script takes another course.
-			if bug.In(lab.Releases()) && (bug.Name != kraft.StaleVoterSet.ID || lab.Releases() >= "4.1") {
+			if bug.In(lab.Releases()) && (bug.Name != released.StaleVoterSet.ID || lab.Releases() >= "4.1") {
 				assert.Empty(t, o.Unreached, "%s in %s", bug.Name, lab.Releases())
 			}
 		}
@@ -203,7 +202,7 @@ func TestStaleVoterSetSpreads(t *testing.T) {
 			settle`))
 		require.NoError(t, err)
 		assert.False(t, o.HasNew(), "%v", o.Findings)
-		assert.NotNil(t, o.Shows(kraft.StaleVoterSet.ID))
+		assert.NotNil(t, o.Shows(released.StaleVoterSet.ID))
 	}, "quorate")
 }
 
@@ -213,7 +212,7 @@ func TestSteerOnKafka(t *testing.T) {
 		lab := openLab(t, e)
 		mutation, _ := models.MutationNamed("KAFKA-10661")
 		model, _ := models.ModelNamed(mutation.Model)
-		buggy := kraft.Variant{Mutation: mutation}
+		buggy := released.Variant{Mutation: mutation}
 		result, err := catalogue.Subject(system.NewSystem(model, buggy)).Run(checker.Options{Workers: 1, Properties: []string{mutation.Property}})
 		require.NoError(t, err)
 		trace := result.Violations[0].Trace
