@@ -181,7 +181,7 @@ func TestUpToDate(t *testing.T) {
 
 // The core uses no clock, randomness, file, goroutine or lock, and does not iterate over maps.
 func TestPure(t *testing.T) {
-	allowed := []string{"cmp", "encoding/base64", "errors", "math", "slices", "strconv", "github.com/quorate/quorate/traces/event"}
+	allowed := []string{"cmp", "encoding/base64", "errors", "math", "slices", "strconv", "github.com/quorate/quorate/internal/shared/event"}
 	files, err := os.ReadDir(".")
 	require.NoError(t, err)
 	for _, f := range files {

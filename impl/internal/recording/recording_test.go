@@ -19,7 +19,7 @@ import (
 	"github.com/quorate/quorate/traces/judge"
 )
 
-// A recording stays within its limit and has no gap. Any stretch of each node's files is accepted.
+// A recording stays within its limit and has no gap. Any stretch of each node's files is accepted, if they may end at different times.
 func TestRotation(t *testing.T) {
 	const limit = 4 * recording.MinLimit
 	c := newCluster(t, 3, ".events", limit)
@@ -55,7 +55,9 @@ func TestRotation(t *testing.T) {
 			files = files[random.IntN(len(files)-1):]
 			window = append(window, files[:1+random.IntN(len(files))]...)
 		}
-		require.NoError(t, judged(t, window...).Broken(), "%v", window)
+		report, err := judge.Stream(t.Context(), traces.Stream{Paths: window}, traces.Options{Without: []string{traces.LogEnd}})
+		require.NoError(t, err)
+		require.NoError(t, report.Broken(), "%v", window)
 	}
 	report = judged(t, slices.Delete(c.files(0), 2, 3)...)
 	assert.Equal(t, traces.Undecided, report.Verdict())
