@@ -30,7 +30,7 @@ type afterEnd struct {
 // noteAssumed records that node n receives a message which no event of node from has sent.
 func (s *Engine) noteAssumed(n, from int) {
 	sender, receiver := &s.nodes[from], &s.nodes[n]
-	if !sender.drained {
+	if !sender.drained || !s.VotersOf(n).Has(kraft.ID(from+1)) { // An observer need not record, even if it was a voter.
 		return
 	}
 	receiver.clock.set(receiver.source.Item.Millis)
@@ -44,7 +44,7 @@ func (s *Engine) noteAssumed(n, from int) {
 // EndsEarly reports whether voter n ran on too long after its last event. One that was told to stop recording has left no file incomplete.
 func (s *Engine) EndsEarly(n int) bool {
 	d := &s.nodes[n]
-	if !d.started || d.detached || !s.Counts.Voters.Has(kraft.ID(n+1)) {
+	if !d.started || d.detached {
 		return false
 	}
 	for receiver, a := range d.afterEnd {
