@@ -40,6 +40,7 @@
 //   - survivor-without-records: the same, for an observer that had fetched nothing yet.
 //   - damaged-node-takes-older-state: a trial had damaged a node's checkpoint, or the evidence that its log had none, and the
 //     node restored its DiskMachine from a leader that had applied less.
+//   - first-snapshot-failed: the Open of a founder could not store the state with which its cluster begins.
 //   - machine-error: a method of the machine other than Snapshot was made to fail.
 //
 // # A lasting fault

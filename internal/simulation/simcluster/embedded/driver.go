@@ -113,6 +113,8 @@ func (e *Program) Start(n *simcluster.Node, p *simhost.Process) error {
 		return nil
 	case opening && simcluster.CausedBy(err, simcluster.Equals(context.DeadlineExceeded)):
 		return fmt.Errorf("%w: %w", errOpenTimedOut, err)
+	case opening && cfg.Bootstrap && r.machine.hasLed.Load() && simcluster.CausedBy(err, simcluster.Equals(errSnapshot)):
+		return simcluster.Excused{Name: "first-snapshot-failed", Err: err}
 	}
 	return err
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // The calls of a machine fail once for each call stack, as those of a disk do. Snapshots fail in every run with an operator,
-// and no node may stop for that. The other methods fail only in runs with failing calls, and then excuse an exit.
+// and only the Open of a founder may fail for that. The other methods fail only in runs with failing calls, and then excuse an exit.
 
 var (
 	errSnapshot = errors.New("simtest: injected failure of a snapshot")
