@@ -23,6 +23,7 @@ import (
 	"github.com/quorate/quorate/internal/shared/testlevel"
 	"github.com/quorate/quorate/spec/kraft/catalogue"
 	"github.com/quorate/quorate/spec/kraft/models"
+	"github.com/quorate/quorate/spec/kraft/released"
 	"github.com/quorate/quorate/spec/kraft/system"
 )
 
@@ -212,7 +213,7 @@ func TestSteerOnKafka(t *testing.T) {
 		lab := openLab(t, e)
 		mutation, _ := models.MutationNamed("KAFKA-10661")
 		model, _ := models.ModelNamed(mutation.Model)
-		buggy := released.Variant{Mutation: mutation}
+		buggy := system.Variant{Mutation: mutation}
 		result, err := catalogue.Subject(system.NewSystem(model, buggy)).Run(checker.Options{Workers: 1, Properties: []string{mutation.Property}})
 		require.NoError(t, err)
 		trace := result.Violations[0].Trace
