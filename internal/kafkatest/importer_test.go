@@ -26,7 +26,7 @@ import (
 	"github.com/quorate/quorate/internal/kafkatest/kafkajars"
 	"github.com/quorate/quorate/internal/shared/bundle"
 	"github.com/quorate/quorate/internal/shared/testlevel"
-	"github.com/quorate/quorate/spec/kraft"
+	"github.com/quorate/quorate/spec/kraft/released"
 	"github.com/quorate/quorate/traces"
 	"github.com/quorate/quorate/traces/kafkalog"
 )
@@ -41,7 +41,7 @@ var (
 // stepViolations lists the known bugs that are steps outside the specification. Exceptions, busy loops and stalls
 // are not.
 var stepViolations = []string{
-	kraft.StaleVoterSet.ID, kraft.EmptyVoterSet.ID, kraft.LostCandidateRestarts.ID, judge.SplitBrain, judge.LostCommit, judge.CommitBeforeFlush,
+	released.StaleVoterSet.ID, released.EmptyVoterSet.ID, released.LostCandidateRestarts.ID, judge.SplitBrain, judge.LostCommit, judge.CommitBeforeFlush,
 	judge.ChangesOverlap, judge.MisjudgedFetch,
 }
 
@@ -129,8 +129,8 @@ func compareVerdicts(t *testing.T, lab *kafkatest.Lab, seed int) string {
 			result += " as " + r.KnownBug
 		}
 	}
-	if slices.Contains(violations, kraft.EmptyVoterSet.ID) { // the logs may show only a skipped record that follows it
-		violations = append(violations, kraft.StaleVoterSet.ID)
+	if slices.Contains(violations, released.EmptyVoterSet.ID) { // the logs may show only a skipped record that follows it
+		violations = append(violations, released.StaleVoterSet.ID)
 	}
 	switch {
 	case res.Verdict == traces.Undecided:
