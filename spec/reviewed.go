@@ -13,7 +13,7 @@ import (
 // are stored, and how guards are observed. Both rely on what it does, and tests can only sample that. So whoever changes
 // that code first checks that the contracts in internal/proof/meaning/contracts.go still hold, for all values, and that
 // the view in spec/internal/rounds/view.go still hides epochs and writers.
-const reviewed = "c7302b5df0e7ddf5"
+const reviewed = "5aaf7eb0a990122e"
 
 // CheckReviewed returns an error if that code has changed, other than in comments and layout. source has the folder spec.
 func CheckReviewed(source fs.FS) error {

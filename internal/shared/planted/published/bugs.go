@@ -38,7 +38,7 @@ var Bugs = []planted.Fault{
 		after("designs/users/node.go", "\t\tn.State.apply(at, n.Log.At(at))\n\t}\n", "end = below\n"),
 	}},
 	{Name: "KAFKA-15345", Subject: "bootstrap", Edits: []planted.Edit{
-		replace("bootstrap/activation.go", "x.Rules.Leads(c, hw))", "x.Rules.Leads(c, hw) || c.lastEpoch() == 0)"),
+		replace("bootstrap/activation.go", "x.Rules.Leads(c, hw))", "x.Rules.Leads(c, hw) || c.Log.Last().Epoch() == 0)"),
 	}},
 	{Name: "atomix-1038", Subject: "users", Edits: []planted.Edit{
 		replace("designs/users/node.go", "\tif image.Damaged == 1 {", "if image.Damaged == 1 {\nn.Applied = end\nreturn true\n}\n\tif image.Damaged == 1 {"),
