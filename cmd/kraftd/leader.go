@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"syscall"
 	"time"
@@ -15,7 +16,8 @@ var errSilent = errors.New("has not responded before the timeout")
 
 // describe queries the given nodes, and the nodes that they report, until it finds the leader. It queries them at
 // once, so that one that hangs delays no other. It retries while there is no leader, or while all nodes refuse
-// connections, as they do just after starting.
+// connections, as they do just after starting. While it waits for one node, it also retries those that have closed a
+// connection, as a node does once it is formatted or repaired.
 func (c *quorumClient) describe() (*description, error) {
 	type result struct {
 		addr   string
@@ -74,7 +76,7 @@ func (c *quorumClient) describe() (*description, error) {
 			}
 		case <-tick.C:
 			for _, addr := range addrs {
-				if !asking[addr] && (leaderless || refuses(addr)) {
+				if !asking[addr] && (leaderless || refuses(addr) || isClosed(last[addr])) {
 					ask(addr)
 				}
 			}
@@ -85,4 +87,10 @@ func (c *quorumClient) describe() (*description, error) {
 			return nil, failure()
 		}
 	}
+}
+
+// isClosed reports whether the other end has closed a connection without an answer.
+func isClosed(err error) bool {
+	causes := []error{io.EOF, io.ErrUnexpectedEOF, syscall.ECONNRESET, syscall.EPIPE}
+	return slices.ContainsFunc(causes, func(cause error) bool { return errors.Is(err, cause) })
 }

@@ -6,8 +6,11 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/impl/node/loopback"
 )
 
+// Controllers that hang do not keep a command from the one that answers, even if that closes the first connection.
 func TestHungController(t *testing.T) {
 	c := newContainers(t, 1, false)
 	var hung []string
@@ -17,8 +20,18 @@ func TestHungController(t *testing.T) {
 		defer l.Close()
 		hung = append(hung, l.Addr().String())
 	}
+	front, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	defer front.Close()
+	go func() {
+		if first, err := front.Accept(); err == nil {
+			first.Close()
+			loopback.Delay(front, c.addrs[0], 0)
+		}
+	}()
 	c.start(1)
-	code, out, errs := command("quorum", "describe", "-status", "-timeout", "1h", "-bootstrap-controller", strings.Join(append(hung, c.addrs[0]), ","))
+	all := strings.Join(append(hung, front.Addr().String()), ",")
+	code, out, errs := command("quorum", "describe", "-status", "-timeout", "5m", "-bootstrap-controller", all)
 	require.Zero(t, code, errs)
 	require.Regexp(t, `LeaderId: +1`, out)
 
