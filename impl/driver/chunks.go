@@ -18,19 +18,18 @@ import (
 type chunk struct {
 	id       core.SnapshotID
 	position int64
-	fileSize int64 // it changes if the leader completes the snapshot
 	bytes    []byte
 }
 
 // answers reports whether the chunk has the bytes of a response.
 func (c *chunk) answers(op *core.Op) bool {
 	m := &op.Message
-	sameFile := c.id == m.SnapshotID && c.fileSize == m.Size
-	return sameFile && c.position == m.Position && len(c.bytes) >= int(op.MaxBytes)
+	return c.id == m.SnapshotID && c.position == m.Position && len(c.bytes) >= int(op.MaxBytes)
 }
 
 // ReadChunkAhead reads what a FetchSnapshot request asks for, so that its step need not wait for the disk. It keeps
 // only the latest chunk. It ignores errors: the step refuses an invalid request, and repeats a failed read.
+// The snapshot's file must not be replaced afterwards.
 func (d *Driver) ReadChunkAhead(id core.SnapshotID, position int64, maxBytes int32) {
 	r, err := snapshot.Open(d.snap.fsys, d.dir, stored(id))
 	if err != nil {
@@ -44,7 +43,7 @@ func (d *Driver) ReadChunkAhead(id core.SnapshotID, position int64, maxBytes int
 	if position < 0 || size <= 0 {
 		return
 	}
-	c := &chunk{id: id, position: position, fileSize: r.Size(), bytes: make([]byte, size)}
+	c := &chunk{id: id, position: position, bytes: make([]byte, size)}
 	if n, _ := r.ReadAt(c.bytes, position); n == len(c.bytes) {
 		d.snap.ahead.Store(c)
 	}

@@ -26,12 +26,15 @@ type completer struct {
 	sizes map[core.SnapshotID]int64
 	// failed is the error of the last attempt, while a replica is waiting.
 	failed atomic.Pointer[error]
+	// rewrites is that of [copies.Report]. It begins with the time, so that a restart changes it too.
+	rewrites atomic.Int64
 }
 
 func newCompleter(n *Node) *completer {
 	c := &completer{n: n, refresh: make(chan struct{}, 1), sizes: map[core.SnapshotID]int64{}}
 	if n.cfg.CompleteSnapshot != nil {
 		c.wanted = make(chan core.SnapshotID, 1)
+		c.rewrites.Store(2 * time.Now().UnixMicro())
 	}
 	return c
 }
@@ -123,12 +126,27 @@ func (c *completer) rewrite(id snapshot.ID, voters *core.VoterSet) (size int64, 
 		n.applier.discard(write, err)
 		return 0, err
 	}
-	if _, err := n.applier.fill(w, write); err != nil {
+	if err := c.replace(w, write); err != nil {
 		return 0, err
 	}
 	n.group.Log().Info("completed a snapshot for a replica",
 		"node", int(n.cfg.ID), "snapshot", id.String(), "bytes", w.Size())
 	return w.Size(), nil
+}
+
+// replace writes the complete snapshot and renames it. Only during the latter is rewrites odd, so that a slow machine holds up no
+// repair.
+func (c *completer) replace(w *snapshot.Writer, write func(SnapshotWriter) error) error {
+	before := c.rewrites.Load()
+	defer c.rewrites.CompareAndSwap(before+1, before+2)
+	_, err := c.n.applier.fill(w, func(records SnapshotWriter) error {
+		if err := write(records); err != nil {
+			return err
+		}
+		c.rewrites.Store(before + 1)
+		return nil
+	})
+	return err
 }
 
 // trouble explains why a replica does not get its snapshot, or is empty.

@@ -33,6 +33,7 @@ func (s source) Report(ctx context.Context) (copies.Report, error) {
 		Key: core.ReplicaKey{ID: n.cfg.ID, Directory: n.cfg.Directory}, Running: true, Leads: state.Role == core.Leader,
 		Epoch: int32(state.Epoch), Least: copies.Position{End: int64(state.LogEnd), Epoch: int32(state.LastEpoch)},
 		Observes: !stands, Voters: len(voters.Voters), Addresses: []string{n.addresses.Addr(state.Leader)},
+		Rewrites: n.completer.rewrites.Load(),
 	}
 	for _, v := range voters.Voters {
 		report.Addresses = append(report.Addresses, n.addresses.Likeliest(v.Key.ID))

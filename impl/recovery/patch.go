@@ -200,8 +200,26 @@ func (h *healer) downloadSnapshot(ctx context.Context, a *answer, dir string, id
 		}
 		more = len(chunk) == copies.ChunkBytes
 	}
+	if part.Size() >= copies.ChunkBytes {
+		if err := a.checkSameFiles(ctx); err != nil {
+			return peerError{err}
+		}
+	}
 	if err = part.Freeze(); errors.As(err, new(*snapshot.CorruptError)) {
 		return peerError{err}
+	}
+	return err
+}
+
+// checkSameFiles returns an error if the peer may have replaced a snapshot's file since its answer. Chunks of two files with one id
+// can pass every checksum.
+func (a *answer) checkSameFiles(ctx context.Context) error {
+	if a.Rewrites == 0 {
+		return nil
+	}
+	now, err := a.remote.Report(ctx)
+	if err == nil && (now.Rewrites != a.Rewrites || now.Rewrites%2 != 0) {
+		return errors.New("it has rewritten a snapshot meanwhile")
 	}
 	return err
 }
