@@ -58,8 +58,8 @@ func (r replicas) Home(p wire.Process) (home server.Home) {
 	return home
 }
 
-func (r replicas) ProcessAt(ctx context.Context, addr string) wire.Process {
-	return r.n.dialer.ProcessAt(ctx, addr, r.n.clientID())
+func (r replicas) ProcessAt(ctx context.Context, addr string, toConnect time.Duration) wire.Process {
+	return r.n.dialer.ProcessAt(ctx, addr, r.n.clientID(), toConnect)
 }
 
 // Moved spares this node a request timeout at the former address, should the moved voter lead.
@@ -109,7 +109,7 @@ func (n *Node) noteHome(set *core.VoterSet) {
 func (n *Node) lookForOriginal(addr string) {
 	ctx, cancel := context.WithTimeout(n.group.Ctx, n.askTimeout())
 	defer cancel()
-	if n.dialer.ProcessAt(ctx, addr, n.clientID()).IsTwinOf(n.codec.Process()) {
+	if n.dialer.ProcessAt(ctx, addr, n.clientID(), n.askTimeout()).IsTwinOf(n.codec.Process()) {
 		n.stopAsCopy(addr)
 	}
 }

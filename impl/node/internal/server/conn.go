@@ -280,7 +280,7 @@ func (c *Conn) read() (known bool) {
 	trial := time.Now().Add(c.s.cfg.Limits.Trial)
 	defer c.releaseMemory()
 	defer c.keepAlive.stop()
-	defer c.s.incumbents.remove(c)
+	defer c.leave()
 	for {
 		c.releaseMemory()
 		if c.await(r, trial) != nil {
