@@ -125,6 +125,20 @@ const staleName = 5 * time.Second
 // moved is restarted for a pod. The old address is silent, and the name resolves to the new one after staleName.
 var moved = inTurn(stopped, func(_ *run, m *member) { m.Computer.Move(m.Name, staleName) }, pause(time.Second), started)
 
+// vanished loses a node's host without closing a connection, and moves its disk to another. That has the same name, which
+// resolves to the silent address for staleName, or a new one.
+func vanished(keepsName bool) fault {
+	return func(_ *run, m *member) {
+		simcluster.PowerOff(m, 0)
+		if keepsName {
+			m.Computer.Move(m.Name, staleName)
+		} else {
+			m.Name = "new-" + m.Name
+			m.Computer.Move(m.Name, 0)
+		}
+	}
+}
+
 // movedToUsedAddress gets the address that the node before it has given up, so that node's name leads to this one for a while.
 var movedToUsedAddress = inTurn(func(r *run, _ *member) { r.World.ReuseAddresses() }, moved)
 

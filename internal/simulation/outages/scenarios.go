@@ -72,6 +72,9 @@ func (t *table) addFaultsOfNodes() {
 	t.add("*/*/*/rolling-restart", rolling(restarted, 0))
 	t.add("*/*/*/rolling-new-addresses", rolling(moved, 0))
 	t.add("*/3/near/rolling-new-addresses-with-pauses", rolling(moved, staleName))
+	// The peers ask at the silent address before they admit the new process, and wait longer for a leader under another name.
+	t.add("*/3/near/vanished-leader-returns", atLeader(vanished(true), pause(100*ms), started), mustRecover)
+	t.add("*/3/near/vanished-leader-returns-under-another-name", atLeader(vanished(false), pause(100*ms), started), mustRecover)
 	t.add("*/3/near/rolling-reused-addresses", rolling(movedToUsedAddress, 0))
 }
 
