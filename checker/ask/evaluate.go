@@ -15,7 +15,8 @@ import (
 
 // Few states have the same processes and the same messages, but many share one of the two. So a predicate that reads
 // several parts of a state is split at its Boolean operators, and the results of each operand are reused by themselves.
-// An operand that still reads several parts reuses the values of its names.
+// An operand is evaluated once for each value of the fields that it reads, if those are known. Otherwise one that still reads
+// several parts reuses the values of its names.
 
 // condition is a predicate on one state. It is safe for concurrent use.
 type condition func(explore.State) bool
@@ -24,12 +25,21 @@ type condition func(explore.State) bool
 func (q *query) conditionOf(a *predicate) condition {
 	names := slices.Compact(slices.Sorted(slices.Values(a.names)))
 	read := explore.SourcesOf(q.spec, names)
-	if hasSeveral := read&(read-1) != 0; !hasSeveral {
-		goal := explore.Remembered(q.spec, names, goalOf(a.in(q.spec.Env)))
-		return func(s explore.State) bool { return goal(s) != 0 }
+	hasSeveral := read&(read-1) != 0
+	if hasSeveral {
+		if split := q.split(a.text); split != nil {
+			return split
+		}
 	}
-	if split := q.split(a.text); split != nil {
-		return split
+	var goal func(explore.State) contract.Props
+	if r := q.readingOf(a.text); !r.isOpaque {
+		goal = explore.RememberedByFields(q.spec, names, r.textOf, goalOf(a.in(q.spec.Env)))
+	}
+	if goal == nil && !hasSeveral {
+		goal = explore.Remembered(q.spec, names, goalOf(a.in(q.spec.Env)))
+	}
+	if goal != nil {
+		return func(s explore.State) bool { return goal(s) != 0 }
 	}
 	values := make([]func(explore.State) any, len(names))
 	for i, name := range names {

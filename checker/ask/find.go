@@ -39,7 +39,8 @@ func find(spec *explore.Erased, text string, opt explore.Options) (_ *report.Res
 	if spec.Env == nil {
 		return nil, fmt.Errorf("%s defines no names for predicates: add the method Env to its specification", spec.Info().Name)
 	}
-	q, only, err := compileQuery(spec, text)
+	q := &query{text: text, spec: spec}
+	only, err := q.parse()
 	if err != nil {
 		return nil, err
 	}

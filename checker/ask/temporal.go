@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"unicode/utf8"
 
 	"github.com/expr-lang/expr"
@@ -42,6 +43,8 @@ type query struct {
 	automaton *formula.Automaton
 	root      int
 	synonyms  formula.Synonyms
+	// hasKnownFields is set if the fields that changed names need no check.
+	hasKnownFields bool
 }
 
 // predicate is a part of a query that is evaluated in one state.
@@ -56,10 +59,11 @@ type predicate struct {
 	inState condition
 }
 
-// compileQuery parses a query and compiles its predicates. If the query has no temporal operator, it also returns
-// the single predicate.
-func compileQuery(spec *explore.Erased, text string) (*query, *predicate, error) {
-	q := &query{text: text, spec: spec, automaton: formula.NewAutomaton()}
+// parse compiles the predicates of the query. If it has no temporal operator and names no step, parse returns the single predicate,
+// and builds no automaton.
+func (q *query) parse() (*predicate, error) {
+	spec, text := q.spec, q.text
+	q.automaton = formula.NewAutomaton()
 	var first map[string]any
 	if initial := explore.Successors(spec, nil); len(initial) > 0 {
 		first = spec.Env(initial[0].State)
@@ -80,22 +84,22 @@ func compileQuery(spec *explore.Erased, text string) (*query, *predicate, error)
 	q.declare(nameChanged, types.TypeOf(func(string) bool { return false }))
 	p, err := formula.ParseQuestion(text)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	if p.Op == "" {
 		only, err := q.compile(p)
 		if err != nil {
-			return nil, nil, addKnownNames(fmt.Errorf("predicate: %w", err), first)
+			return nil, addKnownNames(fmt.Errorf("predicate: %w", err), first)
 		}
 		if !only.step {
-			return q, only, nil
+			return only, nil
 		}
 		p = &formula.Phrase{Op: "eventually", Parts: []*formula.Phrase{p}, At: p.At, Text: p.Text}
 	}
 	if err := q.build(p); err != nil {
-		return nil, nil, addKnownNames(err, first)
+		return nil, addKnownNames(err, first)
 	}
-	return q, nil, nil
+	return nil, nil
 }
 
 // declare adds a name that describes the step, unless the state already defines that name.
@@ -159,9 +163,12 @@ func (q *query) compile(p *formula.Phrase) (*predicate, error) {
 	a := &predicate{text: p.Text}
 	uses := &stepNames{predicate: a, words: q.words}
 	var err error
-	a.program, err = expr.Compile(p.Text, expr.Env(q.names), expr.AsBool(), expr.Patch(&q.synonyms), expr.Patch(uses), expr.Patch(variableCalls{}))
+	options := []expr.Option{
+		expr.Env(q.names), expr.AsBool(), expr.Patch(q.processNames(p.Text)), expr.Patch(&q.synonyms), expr.Patch(uses), expr.Patch(variableCalls{}),
+	}
+	a.program, err = expr.Compile(p.Text, append(options, letterSets(q.spec.Info())...)...)
 	err = cmp.Or(err, uses.unknown)
-	if err == nil && len(uses.fields) > 0 {
+	if err == nil && len(uses.fields) > 0 && !q.hasKnownFields {
 		err = q.checkFields(uses.fields)
 	}
 	return a, err
@@ -409,12 +416,12 @@ func (w *queryWorker) addStep(env map[string]any, c *explore.Successor, a *predi
 		env[nameBefore] = w.before
 	}
 	if a.changed && free(nameChanged) {
-		if w.fields == nil {
-			w.fields = w.spec.Describe(from)
-		}
-		changes := report.Changes(w.fields, w.spec.Describe(c.State))
-		env[nameChanged] = func(name string) bool {
-			return slices.ContainsFunc(changes, func(c report.Change) bool { return c.Path == name || lastPart(c.Path) == name })
-		}
+		changes := sync.OnceValue(func() []report.Change { // most predicates are decided before they need it
+			if w.fields == nil {
+				w.fields = w.spec.Describe(from)
+			}
+			return report.Changes(w.fields, w.spec.Describe(c.State))
+		})
+		env[nameChanged] = func(name string) bool { return hasChanged(changes(), name) }
 	}
 }

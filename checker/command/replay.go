@@ -2,6 +2,7 @@ package command
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
@@ -75,14 +76,14 @@ or violates one, and with 3 if there is no verdict.`,
 			}
 			ctx := Context(cmd)
 			r, err := model.Replay(ctx, trace, limit)
-			verdict, err := ask.VerdictOfReplay(ctx, r, err)
-			if verdict == conform.NoVerdict {
+			if errors.Is(err, ask.ErrTooManyStates) || ctx.Err() != nil && err != nil {
 				fmt.Fprintf(cmd.ErrOrStderr(), "%s: %v\n", p.Name, err)
 				return Limit
-			} else if err != nil {
+			}
+			if err != nil {
 				return fmt.Errorf("%s: %w", args[0], err)
 			}
-			return f.writeReplayed(r, verdict)
+			return f.writeReplayed(r)
 		},
 	}
 	f.output.Register(cmd)
@@ -103,7 +104,7 @@ or violates one, and with 3 if there is no verdict.`,
 	return cmd
 }
 
-func (f *runFlags) writeReplayed(r *ask.Replayed, verdict conform.Verdict) error {
+func (f *runFlags) writeReplayed(r *ask.Replayed) error {
 	var drawn []report.Behaviour
 	if len(r.Trace) > 0 {
 		drawn = append(drawn, r.Behaviour())
@@ -111,5 +112,8 @@ func (f *runFlags) writeReplayed(r *ask.Replayed, verdict conform.Verdict) error
 	if err := f.output.show(r, drawn, r.WriteText); err != nil {
 		return err
 	}
-	return f.output.End(exitCodes[verdict])
+	if r.Accepted && len(r.Violated) == 0 {
+		return f.output.End(Holds)
+	}
+	return f.output.End(Violated)
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/quorate/quorate/checker/gate"
 	"github.com/quorate/quorate/checker/report"
@@ -156,7 +157,6 @@ func (f *simulateFlags) choose(cmd *cobra.Command) (e *gate.Case, sample func() 
 }
 
 func (f *simulateFlags) write(e *gate.Case, r *simulate.Result) error {
-	r.Unchecked = e.LivenessProperties(f.variant.variant())
 	if r.Status == report.NoViolation {
 		r.Vacuity = simulationVacuity(r)
 		if r.Vacuity != "" {
@@ -183,10 +183,8 @@ func (f *simulateFlags) write(e *gate.Case, r *simulate.Result) error {
 // simulationVacuity returns why a simulation has checked nothing, or "".
 func simulationVacuity(r *simulate.Result) string {
 	switch {
-	case len(r.Properties) == 0 && len(r.Unchecked) > 0:
-		return "no property was checked, since the model claims only liveness: use the command check"
 	case len(r.Properties) == 0:
-		return gate.NoProperty
+		return "no property was checked: list one in Info.Properties"
 	case r.Behaviours == 0:
 		return "no behaviour was completed: allow more time with -seconds"
 	case r.Steps == 0:
@@ -194,6 +192,10 @@ func simulationVacuity(r *simulate.Result) string {
 	}
 	return ""
 }
+
+// flagsOfBehaviours lists the flags that commandLine writes itself, and those that only select behaviours or their output.
+var flagsOfBehaviours = strings.Fields(`file model set release fixed mutate drop-guard on seed depth swarm swarm-states even weight property
+	behaviour behaviours first-behaviour seconds workers keep-going json format output details hide progress profile`)
 
 // commandLine returns the command that reproduces a behaviour.
 func (f *simulateFlags) commandLine(e *gate.Case, behaviour uint64) string {
@@ -237,6 +239,11 @@ func (f *simulateFlags) commandLine(e *gate.Case, behaviour uint64) string {
 	for _, p := range f.opt.Properties {
 		word("property", p)
 	}
+	f.variant.output.cmd.Flags().Visit(func(given *pflag.Flag) { // so that no flag is lost that changes the run
+		if !slices.Contains(flagsOfBehaviours, given.Name) {
+			fmt.Fprintf(b, " -%s=%s", given.Name, given.Value)
+		}
+	})
 	word("behaviour", fmt.Sprint(behaviour))
 	return b.String()
 }

@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"path"
@@ -59,8 +60,18 @@ func Matching(names []string, list, others []*Case) ([]*Case, error) {
 			known = append(known, e.Name)
 		}
 		if len(out) == before && !slices.ContainsFunc(out, func(e *Case) bool { return e.Name == name }) {
-			return nil, report.Unknown("model", name, known)
+			return nil, unknownModel(name, known)
 		}
 	}
 	return out, nil
+}
+
+// maxListed is the largest number of models that an error lists.
+const maxListed = 100
+
+func unknownModel(name string, known []string) error {
+	if len(known) <= maxListed {
+		return report.Unknown("model", name, known)
+	}
+	return fmt.Errorf("unknown model %q%s The command models lists the names", name, cmp.Or(report.NearestOf(name, known), "."))
 }

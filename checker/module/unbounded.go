@@ -1,6 +1,7 @@
 package module
 
 import (
+	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/report"
 )
@@ -28,6 +29,10 @@ type Walks struct {
 	Properties []contract.Property
 	// Take takes one walk, which ends at the first violation. It must be safe for concurrent use.
 	Take func(WalkOptions) (*Walk, error)
+	// Names, if not nil, returns a model with all names that a question about the walks may use. Take then accepts a question.
+	Names func() checker.Runnable
+	// Scope describes the sizes and the features of the walks that a question gets.
+	Scope string
 }
 
 // WalkOptions selects a walk. The same options always give the same walk.
@@ -38,6 +43,8 @@ type WalkOptions struct {
 	Properties contract.PropSet
 	// Describe asks for the behaviour. A counterexample is shortened, unless Raw is set.
 	Describe, Raw bool
+	// Question, if not nil, ends the walk where it matches. That behaviour is shortened like a counterexample.
+	Question *checker.Question
 }
 
 // Walk is the result of one walk.
@@ -46,6 +53,9 @@ type Walk struct {
 	// Fired counts the steps of each of [Walks.Actions].
 	Fired             []uint64
 	Reached, Violated contract.PropSet
+	// Found is set if the walk matches the question. Unasked is the error of a predicate that cannot be evaluated in it.
+	Found   bool
+	Unasked error
 	// Panic is set if a step panicked, which ends the walk.
 	Panic error
 

@@ -91,7 +91,7 @@ func (c *Coverage) Warn(info *contract.Info, r *Result) {
 	for i, p := range info.Properties {
 		switch {
 		case !slices.Contains(untested, p.Name):
-		case contract.PropSet{First: info.RuledOut}.Has(i):
+		case contract.PropSet{First: info.RuledOut, More: info.MoreRuledOut}.Has(i):
 			c.Warnings = append(c.Warnings, fmt.Sprintf("%s holds vacuously: the model's constants exclude its subject", p.Name))
 		default:
 			c.Warnings = append(c.Warnings, fmt.Sprintf("%s holds vacuously: %s never happens", p.Name, strings.ReplaceAll(p.Subject, " ", " or ")))

@@ -15,7 +15,7 @@ func (r *Result) MarkUntested(info *contract.Info, reached contract.PropSet) {
 	for i, p := range info.Properties {
 		if p.Kind == contract.Sometimes {
 			happened[p.Name] = reached.Has(i)
-		} else if (contract.PropSet{First: info.RuledOut}).Has(i) {
+		} else if (contract.PropSet{First: info.RuledOut, More: info.MoreRuledOut}).Has(i) {
 			ruledOut = append(ruledOut, p.Name)
 		}
 	}
@@ -72,12 +72,4 @@ func neverHappens(subject string, happened map[string]bool) (watched bool) {
 		watched = watched || known
 	}
 	return watched
-}
-
-// Objection returns why some unanswered warnings keep a pass from counting, or "" if there are none.
-func Objection(unanswered []string) string {
-	if len(unanswered) == 0 {
-		return ""
-	}
-	return "no property is violated, but the model has " + Plural(len(unanswered), "unanswered warning")
 }

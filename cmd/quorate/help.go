@@ -34,7 +34,8 @@ flushed, epochStart, reading, log), messages (kind, response, from, to, epoch, e
 preVote, granted, offset, diverging, records, late), and the record counts exposed and
 chosen. A predicate can also use the last step: its action and process, a value before
 it (was.exposed), and changed("A.role"), or changed("role") for any replica. If a model
-performs a whole exchange in one step, action and process are those of its first part.`, Example: `  quorate find -model commit 'any(replicas, .role == "Leader" && .hw > 1)'
+performs a whole exchange in one step, action and process are those of its first part.`, Example: `  quorate find 'any(replicas, .role == "Follower" && .voted not in ["", .leader, .id])'
+  quorate find -model commit 'any(replicas, .role == "Leader" && .hw > 1)'
   quorate find -model election 'count(replicas, .role == "Candidate") > 1'
   quorate find -model truncation 'any(messages, .diverging)'
   quorate find -model figure8 'action == "BecomeLeader" and process == "A" then action == "BecomeLeader" and process == "C"'

@@ -16,16 +16,18 @@ import (
 
 	"github.com/quorate/quorate/impl/node/loopback"
 	"github.com/quorate/quorate/internal/shared/launch"
+	"github.com/quorate/quorate/internal/simulation/simcluster"
 	"github.com/quorate/quorate/traces/event"
 )
 
 // processes manages the nodes of a run. Each node is a child process.
 type processes struct {
 	dir, work string
-	snapshots int64    // bytes of records between snapshots, or 0 for no snapshots
-	programs  []string // executables that each node runs in turn
-	calls     bool     // whether nodes record state machine calls
-	net       *network // nil if nodes connect to each other directly
+	snapshots int64             // bytes of records between snapshots, or 0 for no snapshots
+	programs  []string          // executables that each node runs in turn
+	calls     bool              // whether nodes record state machine calls
+	drafts    simcluster.Config // only for its method DraftsOf
+	net       *network          // nil if nodes connect to each other directly
 	all       []*process
 	// killed and started are counters. Only the run's main goroutine changes them.
 	killed, started int
@@ -143,6 +145,10 @@ func (c *processes) start(i int) error {
 		"-snapshot-bytes", fmt.Sprint(c.snapshots), "-retention-bytes", "1")
 	if c.calls {
 		cmd.Args = append(cmd.Args, "-trace-calls")
+	}
+	isOwn := p.started%len(c.programs) == len(c.programs)-1 // another version lacks the drafts
+	if kips := c.drafts.DraftsOf(&simcluster.Node{ID: p.id}); isOwn && len(kips) > 0 {
+		cmd.Args = append(cmd.Args, "-kips", strings.Join(kips, ","))
 	}
 	cmd.Env = append(os.Environ(), nodeVariable+"=1")
 	p.stderr.Reset()

@@ -86,8 +86,6 @@ func (s *simulation) newProgramRuns(out string) (p *programRuns, err error) {
 	case err != nil:
 	case s.damage && isScripted:
 		err = fmt.Errorf("-damage: not with -programs %s", s.programs)
-	case s.flags.Changed("kips") && (s.programs == programs.Starts || s.programs == programs.Settings):
-		err = fmt.Errorf("-kips: not with -programs %s, whose scripts follow models without drafts", s.programs)
 	case s.failingCalls && (isScripted || s.damage):
 		err = errors.New("-failing-calls: only with kraftd, memory and disk, and not with -damage")
 	case s.exact:

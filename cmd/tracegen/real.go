@@ -19,8 +19,10 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/quorate/quorate/checker/linear"
+	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/kraftd"
 	"github.com/quorate/quorate/internal/shared/cmdline"
+	"github.com/quorate/quorate/internal/simulation/simcluster"
 	"github.com/quorate/quorate/traces"
 	"github.com/quorate/quorate/traces/event"
 	"github.com/quorate/quorate/traces/history"
@@ -50,6 +52,8 @@ type realRun struct {
 	snapshots                        int64
 	calls                            bool
 	faults, other                    string
+	kips                             []string
+	flags                            *pflag.FlagSet // as parsed
 }
 
 func (r *realRun) register(cmd *cobra.Command) {
@@ -59,6 +63,7 @@ func (r *realRun) register(cmd *cobra.Command) {
 		flags.IntVar(&r.workers, "workers", 8, "number of concurrent clients")
 		flags.Int64Var(&r.snapshots, "snapshot-bytes", 0, "snapshot and trim the log after this many bytes; some nodes stay down until they need a snapshot (default: no snapshots)")
 		flags.StringVar(&r.other, "other", "", "tracegen binary of another version, which each node runs first and then at every other start")
+		flags.StringSliceVar(&r.kips, "kips", nil, kipsUsage)
 		flags.BoolVar(&r.calls, "calls", false, "also record state machine calls and append results")
 		flags.Uint64Var(&r.seed, "seed", 1, "seed that chooses faults and requests, and names the directory real-SEED")
 	})
@@ -66,6 +71,7 @@ func (r *realRun) register(cmd *cobra.Command) {
 		flags.IntVar(&r.crashes, "crashes", 3, "number of faults, spread over the run; half of the kills hit the leader, and one in six hits all nodes")
 		flags.StringVar(&r.faults, "faults", faultKill, "kinds of faults to inject: all, or a list of "+strings.Join(allFaults, ", "))
 	})
+	r.flags = cmd.Flags()
 	completeFrom(cmd, "faults", append([]string{"all"}, allFaults...)...)
 }
 
@@ -89,6 +95,11 @@ func (r *realRun) run(out string, stdout, stderr io.Writer) (int, error) {
 	case r.workers < 1 || r.workers > 1000:
 		return exitUsage, fmt.Errorf("-workers %d: want 1 to 1000", r.workers)
 	}
+	for _, kip := range r.kips {
+		if !slices.Contains(core.Drafts(), kip) {
+			return exitUsage, fmt.Errorf("-kips: this build has no draft of KIP %q", kip)
+		}
+	}
 	faults, err := parseFaults(r.faults)
 	if err != nil {
 		return exitUsage, err
@@ -111,7 +122,7 @@ func (r *realRun) run(out string, stdout, stderr io.Writer) (int, error) {
 	if err != nil {
 		return exitUsage, err
 	}
-	c.calls = r.calls
+	c.calls, c.drafts = r.calls, simcluster.Config{Seed: r.seed, KIPs: draftsOf(r.seed, r.flags, r.kips)}
 	if c.programs, err = r.programs(); err != nil {
 		return exitUsage, err
 	}

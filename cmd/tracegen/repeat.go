@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/sim"
 	"github.com/quorate/quorate/internal/simulation/programs"
 )
@@ -29,6 +30,11 @@ func (r *repetition) set(name string, isNeeded bool, value any) {
 	if isNeeded {
 		r.line += fmt.Sprintf(" -%s=%v", name, value)
 	}
+}
+
+// setDrafts names the drafts of the run, whether the user or the seed has chosen them.
+func (r *repetition) setDrafts(kips []string) {
+	r.set("kips", len(kips)+len(core.Drafts()) > 0, strings.Join(kips, ","))
 }
 
 // finish adds the user's other flags.
@@ -65,6 +71,7 @@ func (s *simulation) line(cfg *sim.Config) string {
 	r.set("only", isOnlyShorter, only)
 	r.set("without", cfg.Without != 0 && !isOnlyShorter, cfg.Without)
 	r.set("skip", len(cfg.Skip) > 0, cfg.Skip)
+	r.setDrafts(cfg.KIPs)
 	return r.finish(s.flags)
 }
 
@@ -79,5 +86,6 @@ func (p *programRuns) commandOf(job programs.Job, exact bool) string {
 	r.set("hostile", job.Hostile != exact, job.Hostile)
 	r.set("schedule", job.Schedule > 0, job.Schedule)
 	r.set("skip", len(job.Skip) > 0, job.Skip)
+	r.setDrafts(job.KIPs)
 	return r.finish(p.flags)
 }

@@ -58,7 +58,7 @@ func (s *simulation) register(cmd *cobra.Command) {
 		flags.IntVar(&s.base.Observers, "observers", 0, "number of observers, up to 9, or -1 for none (default: by seed)")
 		flags.IntVar(&s.base.Clients, "clients", 0, "number of clients (default: by seed)")
 		flags.StringVar(&s.preVote, "prevote", "", "use Pre-Vote: on or off (default: by seed)")
-		flags.StringSliceVar(&s.base.KIPs, "kips", nil, "drafts that the replicas enable, such as 1204; in some seeds only half of them do (default: all of this build, in odd seeds)")
+		flags.StringSliceVar(&s.base.KIPs, "kips", nil, kipsUsage)
 		flags.BoolVar(&s.noSnapshots, "no-snapshots", false, "take no snapshots, so every log starts at 0")
 		flags.BoolVar(&s.base.Members, "members", false, "keep the voter set in the log, and change it (KIP-853)")
 		flags.BoolVar(&s.base.BeginsStatic, "begins-static", false, "with -members: voters are static until a leader upgrades kraft.version")
@@ -128,12 +128,19 @@ func (s *simulation) config() (sim.Config, error) {
 	return c, err
 }
 
-// withSeed returns the configuration of one run. Without -kips, every other run has the build's drafts, so that make check judges them.
-func (s *simulation) withSeed(cfg sim.Config, seed uint64) sim.Config {
-	cfg.Seed = seed
-	if !s.flags.Changed("kips") && seed%2 == 1 {
-		cfg.KIPs = core.Drafts()
+const kipsUsage = "drafts that the replicas enable, such as 1204; in some seeds only half of them do (default: all of this build, in odd seeds)"
+
+// draftsOf returns the drafts of one run. Without -kips, every other run has those of the build, so that make check judges them.
+func draftsOf(seed uint64, flags *pflag.FlagSet, given []string) []string {
+	if !flags.Changed("kips") && seed%2 == 1 {
+		return core.Drafts()
 	}
+	return given
+}
+
+// withSeed returns the configuration of one run.
+func (s *simulation) withSeed(cfg sim.Config, seed uint64) sim.Config {
+	cfg.Seed, cfg.KIPs = seed, draftsOf(seed, s.flags, cfg.KIPs)
 	return cfg
 }
 

@@ -134,6 +134,7 @@ func (f *startFlags) defineNode(s *pflag.FlagSet) {
 	s.StringVar(&cfg.ClientListen, "client", "", "serve the provisional client protocol at `HOST:PORT`")
 	s.BoolVar(&cfg.DisablePreVote, "no-pre-vote", false, "disable pre-vote (KIP-996), as before Kafka 4.0")
 	s.BoolVar(&f.noRepair, "no-repair", false, "refuse or report damaged files, instead of repairing them")
+	s.StringSliceVar(&f.node.Core.KIPs, "kips", nil, "enable these `DRAFTS` of the build (quorate.kips)")
 	s.IntVar(&f.fetch, "fetch-version", 18, "the highest `VERSION` of Fetch: 17 or 18")
 	s.DurationVar(&f.election, "election-timeout", time.Second, "controller.quorum.election.timeout.ms")
 	s.DurationVar(&f.fetchTimeout, "fetch-timeout", 2*time.Second, "controller.quorum.fetch.timeout.ms")
@@ -197,6 +198,11 @@ func (f *startFlags) resolveNode() (err error) {
 		return errors.New("-dir is required")
 	case f.fetch != 17 && f.fetch != 18:
 		return fmt.Errorf("-fetch-version %d: want 17 or 18", f.fetch)
+	}
+	for _, kip := range cfg.Core.KIPs {
+		if !slices.Contains(core.Drafts(), kip) {
+			return fmt.Errorf("-kips: this build has no draft of KIP %q", kip)
+		}
 	}
 	if f.snapshots < 0 || f.retention < 1 {
 		return errors.New("-snapshot-bytes, -retention-bytes: out of range")

@@ -143,7 +143,10 @@ func TestAddAKIP(t *testing.T) {
 	stories, tla := c.read("docs/without.md"), c.read("docs/tla/Models.tla")
 	out := c.follow(strings.Join(commands.FindAllString(page, -1), "\n"))
 	assert.Contains(t, out, "changed: docs/protocol/kip1204.md")
-	assert.Contains(t, c.read("docs/protocol/kip1204.md"), "#### SendDescribeQuorum")
+	for _, want := range []string{"#### SendDescribeQuorum", "+    dropDescription(r)", "`describe-voters` violates `DescribedCommitted` in 2 steps"} {
+		assert.Contains(t, c.read("docs/protocol/kip1204.md"), want)
+	}
+	assert.NotRegexp(t, `changed: docs/protocol/[^k]`, out, "a page of the protocol shows the draft")
 	assert.Contains(t, c.read("docs/protocol.md"), "[The committed voters (KIP-1204)](protocol/kip1204.md)")
 	assert.True(t, stories == c.read("docs/without.md") && tla == c.read("docs/tla/Models.tla"), "a KIP has changed unrelated pages")
 	out, err := c.run("bin/quorate trace check -json out/demo/traces")

@@ -1,11 +1,14 @@
 package timers
 
-import "github.com/quorate/quorate/checker/module"
+import (
+	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/spec/kraft/system"
+)
 
 // swarm combines the faults of this module. The timeouts leave room for the delays and the drift.
 var swarm = module.Swarm{
 	Base: "timers-failover", Models: 40, Behaviours: 3, Depth: 600,
-	Features: [][]string{
+	Features: withDrafts([][]string{
 		{"fetch-timeout=7 election-timeout=4 deadline=70 epochs=30"},
 		{"voters=2", "voters=3", "voters=3", "voters=4", "voters=5"},
 		{"formed=1", "formed=0"},
@@ -21,5 +24,13 @@ var swarm = module.Swarm{
 		{"stalls=0", "stalls=0", "stalls=2 pre-vote=1"},
 		{"resignations=0", "resignations=0", "resignations=2"},
 		{"changes=0", "changes=0", "changes=2 lease=0", "changes=3 lease=0 voters=1 observers=2", "changes=3 lease=0 voters=3 observers=2"},
-	},
+	}),
+}
+
+// withDrafts lets half of the models have the drafts' switches, if there are any.
+func withDrafts(features [][]string) [][]string {
+	if _, switches := system.ConstantsOfKIPs(); len(switches) > 0 {
+		return append(features, []string{"drafts=0", "drafts=1"})
+	}
+	return features
 }

@@ -29,7 +29,7 @@ func (job Job) performStarts() (Result, error) {
 	if job.Program == Settings {
 		trials = starts.Settings
 	}
-	for t := range trials(job.Seed) {
+	for t := range trials(job.Seed, job.KIPs...) {
 		rejection, err := validateTrial(t, dir, result.Counts)
 		if err != nil {
 			return result, err

@@ -56,9 +56,10 @@ type Config struct {
 	Log io.Writer
 }
 
-// DraftsOf returns the drafts that a node enables. In one seed of five, only every other node has them, as during an upgrade.
+// DraftsOf returns the drafts that a node enables. In one seed of four, which is every other odd one, only every other node has them,
+// as during an upgrade.
 func (c *Config) DraftsOf(n *Node) []string {
-	if c.Seed%5 == 0 && n.ID%2 == 0 {
+	if c.Seed%4 == 3 && n.ID%2 == 0 {
 		return nil
 	}
 	return c.KIPs

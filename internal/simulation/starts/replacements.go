@@ -112,7 +112,7 @@ func (script replacementScript) perform(seed uint64, wrongly bool) *Replacement 
 	if r.oneIn(6) {
 		r.Voters = 5
 	}
-	runTrial(seed, "replaced disks", script.name, func(t *Trial) {
+	runTrial(seed, nil, "replaced disks", script.name, func(t *Trial) {
 		r.Trial = t
 		script.run(r)
 		r.readAll()

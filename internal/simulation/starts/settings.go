@@ -42,7 +42,7 @@ func SettingsGoals() []string {
 }
 
 // Settings runs the trials of a seed.
-func Settings(seed uint64) iter.Seq[*Trial] {
+func Settings(seed uint64, kips ...string) iter.Seq[*Trial] {
 	lines, answers := formats.Lines(), formats.Answers()
 	return func(yield func(*Trial) bool) {
 		for i := range uint64(drawsPerSeed) {
@@ -61,7 +61,7 @@ func Settings(seed uint64) iter.Seq[*Trial] {
 				c := &choices{Trial: t, random: r, line: lines[number], answer: lines[number].Expected(answers[number])}
 				c.run()
 			}
-			if !yield(runTrial(seed, "drawn settings", fmt.Sprintf("draw %d, line %d", i, number+1), run)) {
+			if !yield(runTrial(seed, kips, "drawn settings", fmt.Sprintf("draw %d, line %d", i, number+1), run)) {
 				return
 			}
 		}

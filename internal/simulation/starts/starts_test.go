@@ -14,7 +14,7 @@ import (
 // One process runs thousands of trials, so a stopped kraftd must leave nothing in a global variable.
 func TestEndedTrialIsFreed(t *testing.T) {
 	startAndStop := func() weak.Pointer[Trial] {
-		trial := runTrial(1, "memory", "one node", func(t *Trial) {
+		trial := runTrial(1, nil, "memory", "one node", func(t *Trial) {
 			n := t.newNode(1)
 			t.must(n.format(clusterid.OfA))
 			n.start()

@@ -65,10 +65,10 @@ func (o *output) Bytes() []byte {
 
 func (o *output) has(text string) bool { return bytes.Contains(o.Bytes(), []byte(text)) }
 
-func runTrial(seed uint64, group, name string, script func(*Trial)) *Trial {
+func runTrial(seed uint64, kips []string, group, name string, script func(*Trial)) *Trial {
 	t := &Trial{Group: group, Name: name}
 	hardware := simhost.Hardware{Latency: time.Millisecond, Flush: time.Millisecond, Window: 1 << 20}
-	cfg := simcluster.Config{Seed: seed, Unit: fetchTimeout, FixedHardware: &hardware, Log: &t.Log}
+	cfg := simcluster.Config{Seed: seed, KIPs: kips, Unit: fetchTimeout, FixedHardware: &hardware, Log: &t.Log}
 	simcluster.RunScript(cfg, t.serve, func(c *simcluster.Cluster) {
 		c.TakeDefaultLogger()
 		t.Cluster, t.driver = c, controllers.NewDriver(c)

@@ -18,8 +18,12 @@ type action struct {
 	Params    []string
 	readAt    map[string]ast.Node
 	Arguments string
-	Budget    string
-	OfKIP     bool
+	// Choices has the parameters whose values follow from their types or from //spec:range.
+	Choices []*choice
+	Budget  string
+	// Sentence and IsTimed come from //spec:says and //spec:timer.
+	Sentence       string
+	IsTimed, OfKIP bool
 	// Guards lists those that it requires, and Rows has the directive that explains each.
 	Guards []string
 	Rows   []*row

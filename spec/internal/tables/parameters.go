@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// This file reads the parameters of actions, and requires that models choose each. One that nothing chooses would always be zero,
-// and a model could hold only because of that.
+// This file reads the parameters of actions, and derives the values of those that package system does not choose. One that nothing
+// chooses would always be zero, and a model could hold only because of that.
 
 // ofAnyReplica lists the parameters for which a model offers each of its replicas, in every combination.
 var ofAnyReplica = []string{"Dst", "Voter"}
@@ -98,17 +98,59 @@ func (p *protocol) readOffers() map[string]offer {
 	return offers
 }
 
-// refuseUnchosen refuses each parameter that no model chooses.
-func (p *protocol) refuseUnchosen() {
+// choice is a parameter with all values of its type that mean something to a replica, or else with those of a range.
+type choice struct {
+	Field, Type string
+	HasRange    bool
+	From, To    int
+}
+
+var (
+	// derivedTypes lists the types that need no range. runner.Choice has their values.
+	derivedTypes = strings.Fields("ID Set bool Offset Epoch")
+	// reservedArgs lists the fields of Args that the checker itself interprets, whatever the action is.
+	reservedArgs = strings.Fields("Dst Voter Park Count OmitLeader")
+)
+
+// readRange reads "range PARAMETER FROM TO".
+func (p *protocol) readRange(d directive) {
+	a := p.actionOf(d.on)
+	if a == nil || len(d.words) != 3 || a.readAt[upperFirst(d.words[0])] == nil {
+		p.refuse(d, "write //spec:range PARAMETER FROM TO in the comment of an action that has this parameter")
+		return
+	}
+	field := upperFirst(d.words[0])
+	from, fromErr := strconv.ParseUint(d.words[1], 10, 7)
+	to, toErr := strconv.ParseUint(d.words[2], 10, 7)
+	switch {
+	case fromErr != nil || toErr != nil || from > to:
+		p.refuse(d, "a range has two numbers from 0 to 127, the smaller one first")
+	case slices.Contains(derivedTypes, p.args[field]):
+		p.refuse(d, "a parameter of the type %s needs no range: limit it with a guard", p.args[field])
+	default:
+		a.Choices = append(a.Choices, &choice{field, p.args[field], true, int(from), int(to)})
+	}
+}
+
+// deriveChoices completes the choices of each action, and refuses a parameter that still has no values.
+func (p *protocol) deriveChoices() {
 	offers := p.readOffers()
 	for _, a := range p.Actions {
 		o := offers[a.Name]
 		hasValues := o.hasParams || p.hasCaseFor(a)
 		for _, name := range a.Params {
-			isDerived := !o.isOrdered && slices.Contains(ofAnyReplica, name) && !slices.Contains(o.chosen, name)
-			if isChosen := hasValues && slices.Contains(o.chosen, name); !isDerived && !isChosen && !slices.Contains(o.left, name) {
+			isListed := slices.Contains(o.chosen, name)
+			isPeer := !o.isOrdered && slices.Contains(ofAnyReplica, name) && !isListed
+			switch {
+			case isPeer, isListed && hasValues, slices.Contains(o.left, name):
+			case isListed, slices.Contains(reservedArgs, name):
+				p.refuse(a.readAt[name], "no model chooses the parameter %s of %s, so it would always be zero: use another field of Args, "+
+					"or give the action params and chooses in spec/%s", name, a.Name, offersFile)
+			case slices.Contains(derivedTypes, p.args[name]):
+				a.Choices = append(a.Choices, &choice{Field: name, Type: p.args[name]})
+			case find(a.Choices, func(c *choice) bool { return c.Field == name }) == nil:
 				p.refuse(a.readAt[name], "no model chooses the parameter %s of %s, so it would always be zero: "+
-					"give the action params and chooses in spec/%s", name, a.Name, offersFile)
+					"write //spec:range %s FROM TO", name, a.Name, lowerFirst(name))
 			}
 		}
 	}

@@ -42,6 +42,8 @@ type protocol struct {
 type constant struct {
 	Field, Name, Text string
 	OfKIP, Named      bool
+	// files lists those that declare it.
+	files []string
 }
 
 // The limits of the types that number these things.
@@ -63,7 +65,6 @@ func readProtocol(texts texts) (*protocol, error) {
 	}
 	p.readDeclarations()
 	p.readActions()
-	p.refuseUnchosen()
 	var parts []directive
 	for _, d := range p.directives() {
 		switch d.verb {
@@ -75,12 +76,20 @@ func readProtocol(texts texts) (*protocol, error) {
 			p.readProperty(d)
 		case "rule":
 			p.Rules = p.withRule(p.Rules, d)
+		case "range":
+			p.readRange(d)
+		case "timer":
+			p.readTimer(d)
+		case "says":
+			p.readSentence(d)
 		case "part":
 			parts = append(parts, d)
 		default:
-			p.refuse(d, "there is no directive %q: use budget, switch, rule, invariant, always, part, goal, breaks, stalls, spares or unmodelled", d.verb)
+			p.refuse(d, "there is no directive %q: use budget, switch, range, timer, says, rule, invariant, always, part, goal, "+
+				"breaks, stalls, spares or unmodelled", d.verb)
 		}
 	}
+	p.deriveChoices()
 	p.completeProperties(parts)
 	p.shareRows()
 	p.number()
@@ -172,7 +181,7 @@ func (p *protocol) readConstant(d directive) {
 		i, *list = len(*list), append(*list, &constant{Field: field, OfKIP: true, Named: !slices.Contains(inEvents["Replica"], field)})
 	}
 	c := (*list)[i]
-	c.OfKIP = c.OfKIP && p.isOfKIP(d)
+	c.OfKIP, c.files = c.OfKIP && p.isOfKIP(d), append(c.files, p.fileOf(d))
 	c.Name = cmp.Or(strings.Join(d.words[1:], ""), c.Name, strings.ToLower(capital.ReplaceAllString(field, "-$0")))
 	c.Text = cmp.Or(d.text, c.Text)
 }
