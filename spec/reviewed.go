@@ -15,14 +15,32 @@ import (
 // the view in spec/internal/rounds/view.go still hides epochs and writers.
 const reviewed = "5aaf7eb0a990122e"
 
-// CheckReviewed returns an error if that code has changed, other than in comments and layout. source has the folder spec.
+// reviewedOfProcesses is the digest of the further code that the proof of spec/composed takes on trust: the storage of
+// records, and the loops over them. Whoever changes it first checks internal/proof/meaning/processcontracts.go.
+const reviewedOfProcesses = "ccc80279c0dbfe98"
+
+// CheckReviewed returns an error if the first code has changed, other than in comments and layout. source has the folder spec.
 func CheckReviewed(source fs.FS) error {
-	names, err := fs.Glob(source, "kraft/values/*.go")
-	if err != nil {
-		return err
+	return checkDigest(source, "reviewed", reviewed, "kraft/values/*.go", "kraft/runner/trial.go")
+}
+
+// CheckReviewedOfProcesses does the same for the further code.
+func CheckReviewedOfProcesses(source fs.FS) error {
+	return checkDigest(source, "reviewedOfProcesses", reviewedOfProcesses,
+		"bootstrap/values/*.go", "clusterid/values/*.go", "composed/values/*.go", "bootstrap/loops.go", "clusterid/loops.go", "composed/loops.go")
+}
+
+func checkDigest(source fs.FS, constant, want string, patterns ...string) error {
+	var names []string
+	for _, pattern := range patterns {
+		matches, err := fs.Glob(source, pattern)
+		if err != nil {
+			return err
+		}
+		names = append(names, matches...)
 	}
 	hash := sha256.New()
-	for _, name := range append(names, "kraft/runner/trial.go") {
+	for _, name := range names {
 		if strings.HasSuffix(name, "_test.go") {
 			continue
 		}
@@ -36,9 +54,9 @@ func CheckReviewed(source fs.FS) error {
 			fmt.Fprintf(hash, "%s %q\n", t, literal)
 		}
 	}
-	if digest := fmt.Sprintf("%.8x", hash.Sum(nil)); digest != reviewed {
-		return fmt.Errorf("spec/kraft/values or runner/trial.go has changed: if the conditions in spec/reviewed.go "+
-			"still hold, set reviewed to %s", digest)
+	if digest := fmt.Sprintf("%.8x", hash.Sum(nil)); digest != want {
+		return fmt.Errorf("one of %s in spec has changed: if the conditions in spec/reviewed.go still hold, set %s to %s",
+			strings.Join(patterns, ", "), constant, digest)
 	}
 	return nil
 }

@@ -78,12 +78,6 @@ func (m Image) Stable() Image {
 	return m
 }
 
-// Apply replays a record.
-func (m Image) Apply(r Record) Image {
-	m.apply(r)
-	return m
-}
-
 // apply replays a record in place.
 func (m *Image) apply(r Record) {
 	switch r.Kind() {
@@ -108,11 +102,7 @@ func (m *Image) apply(r Record) {
 
 // ImageOf replays the records in [from, to) on top of a snapshot.
 func ImageOf(l *Log, from, to uint8, snapshot Image) Image {
-	m := snapshot
-	for _, r := range l.Records(from, to) {
-		m.apply(r)
-	}
-	return m
+	return snapshot.Replayed(l.Records(from, to))
 }
 
 // Cluster is the state of a cluster as seen by a non-voting node.

@@ -46,14 +46,14 @@ func commitsEarlierEpoch(old, now *Process) bool {
 func bootstrapGoals(a Action, old, now *Process) (reached contract.Props) {
 	fetched := a == Action(kraft.ActionHandleFetchResponse) && now.Role != kraft.Down
 	if fetched && now.Log.End() < old.Log.End() && now.LogStart == old.LogStart {
-		l := metadata(&old.Log)
+		l := ControllerLog(&old.Log)
 		for _, r := range l.Records(uint8(now.Log.End()), uint8(old.Log.End())) {
 			reached |= BootstrapCut.If(r.Content() != bootstrap.NoContent)
 		}
 		reached |= OpenTransactionCut.If(bootstrap.EffectOf(&l, uint8(old.Log.End())).Tx == bootstrap.Yes)
 	}
 	if now.Role == kraft.Leader && now.HighWatermark > old.HighWatermark {
-		l := metadata(&now.Log)
+		l := ControllerLog(&now.Log)
 		reached |= CommittedInTransaction.If(bootstrap.EffectOf(&l, uint8(now.HighWatermark)).Tx == bootstrap.Yes)
 	}
 	return reached
@@ -78,20 +78,6 @@ func (x *Ctx) adoptionGoals(p *Process) (reached contract.Props) {
 	fromSnapshot := p.LogStart > 0 && p.Latest().ID != clusterid.NoID
 	reached |= LearnedFromSnapshot.If(fromSnapshot && p.Node.Mem == clusterid.NoID)
 	reached |= LearnedFromBootstrap.If(x.Bootstraps && p.LogStart == 0)
-	reached |= FiveMet.If(fromSnapshot && ledAfterBootstrap(&p.Log))
+	reached |= FiveMet.If(fromSnapshot && LedAfterBootstrap(&p.Log))
 	return reached
-}
-
-// ledAfterBootstrap reports whether a log has a bootstrap, and then the records of a later leader.
-func ledAfterBootstrap(l *kraft.Log) bool {
-	var begun, led kraft.Epoch
-	for _, run := range l.Runs() {
-		switch r := RecordIn(run); {
-		case hasBootstrapVersion(r):
-			begun = run.Epoch
-		case r.Kind == kraft.LeaderChange:
-			led = run.Epoch
-		}
-	}
-	return begun > 0 && led > begun
 }

@@ -79,29 +79,42 @@ func (x *Ctx) read(p *Process, m *Msg, out *Outbox) bool {
 
 // readRecords reads the committed records of a response. The next request asks for the others again.
 func (x *Ctx) readRecords(at *Scan, m *Msg, out *Outbox) {
-	records := ids(&m.Records)
-	for i := range m.Records.End() {
-		base := int64(m.Offset + i)
-		batch := clusterid.Batch{Base: base, End: base + 1, HighWatermark: int64(m.HighWatermark), Records: records.Records(uint8(i), uint8(i)+1)}
-		if x.Node.ReadBatch(&at.Scan, batch) {
-			at.LastEpoch = m.Records.At(i).Epoch
-			at.Goals = LearnedFromBootstrap.If(x.Bootstraps)
-		} else {
-			out.sometimes(IDSeenUncommitted.If(records.At(uint8(i)).ID() != clusterid.NoID))
+	read := m.Records.End()
+	if !x.readFirst(at, m, read) {
+		read = min(read, max(m.HighWatermark, 0)-m.Offset)
+		if !x.readFirst(at, m, read) {
+			read = 0
 		}
 	}
+	out.sometimes(IDSeenUncommitted.If(HasIDFrom(&m.Records, read)))
+}
+
+// readFirst reports whether a scan can read the first n records of a response as one batch, and reads them.
+func (x *Ctx) readFirst(at *Scan, m *Msg, n kraft.Offset) bool {
+	if n <= 0 {
+		return false
+	}
+	records := NodeLog(&m.Records)
+	batch := clusterid.Batch{
+		Base: int64(m.Offset), End: int64(m.Offset + n), HighWatermark: int64(m.HighWatermark), Records: records.Records(0, uint8(n)),
+	}
+	if !x.Node.ReadBatch(&at.Scan, batch) {
+		return false
+	}
+	at.LastEpoch, at.Goals = m.Records.At(n-1).Epoch, LearnedFromBootstrap.If(x.Bootstraps)
+	return true
 }
 
 // readSnapshot reads a part of a snapshot. The contents travel with the last one.
 func (x *Ctx) readSnapshot(at *Scan, m *Msg) {
-	at.Position += m.Bytes
+	at.Position = m.Position + m.Bytes
 	if at.Position < m.Size {
 		return
 	}
 	at.Snapshot, at.Position = kraft.Snapshot{}, 0
 	if x.Node.ReadSnapshot(&at.Scan, int64(m.Snapshot.End), clusterid.Image{Version: m.Contents.KnowsID, ID: m.Contents.ID}) {
 		at.LastEpoch = m.Snapshot.Epoch
-		at.Goals = LearnedFromSnapshot | FiveMet.If(ledAfterBootstrap(&m.Records))
+		at.Goals = LearnedFromSnapshot | FiveMet.If(LedAfterBootstrap(&m.Records))
 	}
 }
 

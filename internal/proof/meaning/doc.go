@@ -14,10 +14,14 @@
 //   - explain.go names the actions of the model that make up a step.
 //   - invariants.go excludes the states that no replica or message can be in.
 //
+// The files whose names begin with "process" do the same for spec/composed, which refines bootstrap.fol and cluster-ids.fol too.
+//
 // Where the prover executes this package, numbers do not overflow, and == compares the records of two logs.
 package meaning
 
 import (
+	"reflect"
+
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/spec/kraft/values"
 )
@@ -39,6 +43,13 @@ type Fact func(name string, holds bool)
 
 // forall reports whether body, a func(...) bool, is true for all arguments. The prover makes a quantifier of it.
 func forall(body any) bool { return tryExamples(body) }
+
+// triggeredBy returns holds, which must be the whole body of a quantifier. The solver then looks at that only where it has met
+// a part of the trigger.
+func triggeredBy(trigger any, holds bool) bool { return holds }
+
+// same is == for a type to which Go does not apply that.
+func same(a, b any) bool { return reflect.DeepEqual(a, b) }
 
 // tryExamples stands in for the quantifier in compiled code. Only tests set it, and only they reach it.
 var tryExamples func(body any) bool

@@ -154,6 +154,7 @@ func pair(a, b int) (int, int)     { return b, a - b }
 func named(n int) (m int, p *int)  { p = &m; if n > 0 { m = n; return }; return -n, p }
 func twice(f func(int) int, n int) int { return f(f(n)) }
 func sum(list ...int) (n int)      { for i, v := range list { n += v - i }; return n }
+func either(b bool, n int) []int   { if n > 2 { return nil }; if b { return []int{n, 1, 2} }; return []int{-n} }
 func index(n int) int              { return max(0, min(n, 2)) }
 func bit(b bool) int               { if b { return 1 }; return 0 }
 func number(s Set) (n int)         { for id := values.ID(8); id > 0; id-- { n = 2*n + bit(s.Has(id)) }; return n }
@@ -186,6 +187,7 @@ var grammar = map[string][]string{
 		"x", "y", "z", "int(u)", "r.n", "", "VAR", "VAR", "(INT + INT)", "(INT - INT)", "(INT - CONST)", "(INT * CONST)", "(INT / 3)", "(INT % 4)", "(-(INT))",
 		"min(INT, INT)", "max(INT, CONST, INT)", "a[y]", "int(int8(INT*20))", "int(u+3)", "h(INT)", "r.copied(INT)", "sum(INT, INT)", "sum(pair(INT, INT))",
 		"sh.scale(INT)", "bit(BOOL)", "SET.Len()", "len(a[:index(INT)])", "a[:2][bit(BOOL)]", "[]int{x, y, 5}[index(INT)]", "*new(INT)",
+		"len(either(BOOL, INT))", "either(BOOL, min(INT, 2))[0]", "either(f, y)[index(x)]",
 		"bump(&z)", "r.grow(INT)", "twice(h, INT)", "record.copied(r, INT)", "SET.Count(func(id values.ID) bool { return int(id) > y })",
 	},
 	"BOOL": {

@@ -21,10 +21,13 @@ const (
 	copiedSlot
 )
 
-// LemmaSection is the section of the theory whose facts a step may assume.
-const LemmaSection = "local"
+// The sections of the theory whose facts a step may assume. Only the theory of a process has the second.
+const (
+	LemmaSection        = "local"
+	ProcessLemmaSection = "local-process"
+)
 
-// view returns the state in which the acting node is the replica at r. Nothing is known of the other nodes.
+// view returns the state in which the acting node is the replica or the process at r. Nothing is known of the other nodes.
 func (s *step) view(r *pointer) view {
 	return remembered(s.machine, func(symbol *logic.Symbol, args []value) value {
 		switch {
@@ -35,16 +38,23 @@ func (s *step) view(r *pointer) view {
 		case strings.HasSuffix(symbol.Name, ".<=") && s.isNumber(symbol.Args[0]):
 			return le(args[0].(*term), args[1].(*term))
 		}
-		values := append(tuple{s.constants}, args...)
+		meaning, constants, state, messages := s.meaningOf("Constants", symbol), s.constants, s.replicaOf(r), s.messages
+		if f := s.meaningOf("ProcessConstants", symbol); f != nil && s.process != nil {
+			meaning, constants, state, messages = f, s.process.constants, r, s.process.messages
+		}
+		if meaning == nil {
+			s.refuse(fmt.Sprintf("the model's %s: add the method %s to a mapping in %s", symbol.Name, goName(symbol.Name), meaningDir))
+		}
+		values := append(tuple{constants}, args...)
 		for i, of := range symbol.Args {
 			if of.Name == "Msg" {
-				values[1+i] = s.messages[args[i].(*term).n]
+				values[1+i] = messages[args[i].(*term).n]
 			}
 		}
 		if symbol.Class == logic.State {
-			values[1] = r
+			values[1] = state
 		}
-		return s.canonical(symbol.Result, s.call(s.meaningOf(symbol), values))
+		return s.canonical(symbol.Result, s.call(meaning, values))
 	})
 }
 
@@ -67,22 +77,24 @@ func remembered(x *machine, state view) view {
 	}
 }
 
-// meaningOf returns the method of meaning.Constants for a symbol.
-func (s *step) meaningOf(symbol *logic.Symbol) *types.Func {
-	name := ""
-	for word := range strings.SplitSeq(strings.Replace(symbol.Name, "<=", "LE", 1), ".") {
+// meaningOf returns the method for a symbol that a type of package meaning has, or nil.
+func (s *step) meaningOf(typeName string, symbol *logic.Symbol) *types.Func {
+	return method(s.typeNamed(typeName), goName(symbol.Name))
+}
+
+var goSpelling = strings.NewReplacer("<=", "LE", "Id", "ID")
+
+// goName returns the name that a sort or a symbol has in package meaning.
+func goName(ofModel string) (name string) {
+	for word := range strings.SplitSeq(ofModel, ".") {
 		name += strings.ToUpper(word[:1]) + word[1:]
 	}
-	f := method(s.typeNamed("Constants"), name)
-	if f == nil {
-		s.refuse(fmt.Sprintf("the model's %s: add the method %s to %s/mapping.go", symbol.Name, name, meaningDir))
-	}
-	return f
+	return goSpelling.Replace(name)
 }
 
 // typeOf returns the Go type of a sort of the model, other than Msg and the enumerations.
 func (s *step) typeOf(of *logic.Sort) types.Type {
-	t := s.fieldType("Sorts", of.Name)
+	t := s.fieldType("Sorts", goName(of.Name))
 	if t == nil {
 		s.refuse("a variable of the model's sort " + of.Name)
 	}
@@ -90,8 +102,8 @@ func (s *step) typeOf(of *logic.Sort) types.Type {
 }
 
 func (s *step) isNumber(of *logic.Sort) bool {
-	t := s.fieldType("Sorts", of.Name)
-	return t != nil && s.hasSort(t, intSort)
+	t := s.fieldType("Sorts", goName(of.Name))
+	return t == types.Typ[types.Int64]
 }
 
 // canonical maps any Go value into its sort of the model. So an unknown offset becomes 0.
@@ -100,7 +112,7 @@ func (s *step) canonical(of *logic.Sort, v value) value {
 		n := as[*term](s.machine, v)
 		return ite(le(number(0), n), n, number(0))
 	}
-	if t := s.fieldType("Sorts", of.Name); t != nil && method(t, "Canonical") != nil {
+	if t := s.fieldType("Sorts", goName(of.Name)); t != nil && method(t, "Canonical") != nil {
 		return s.call(method(t, "Canonical"), tuple{v})
 	}
 	return v
@@ -115,12 +127,30 @@ func (s *step) quantify(of *logic.Sort, body func(value) value) value {
 		}
 		return and(all...)
 	}
+	if s.hasSort(s.typeOf(of), boolSort) {
+		return and(body(no).(*term), body(yes).(*term))
+	}
 	return s.forall(types.NewTuple(types.NewParam(0, nil, "", s.typeOf(of))), func(vars tuple) *term {
 		if s.isNumber(of) {
 			return implies(le(number(0), vars[0].(*term)), body(vars[0]).(*term))
 		}
 		return body(s.canonical(of, vars[0])).(*term)
 	})
+}
+
+// anyOf returns a value that stands for all values of a sort. No other may have its name.
+func (s *step) anyOf(of *logic.Sort, name string) (v value) {
+	if of.Name == "Msg" {
+		return number(receivedSlot)
+	}
+	if of.Values() == nil {
+		return s.canonical(of, s.arbitrary(s.typeOf(of), name))
+	}
+	v = enumValue(of, of.Values()[0])
+	for _, other := range of.Values()[1:] {
+		v = merge(function(name+" is "+other, boolSort), enumValue(of, other), v)
+	}
+	return v
 }
 
 func enumValue(of *logic.Sort, name string) value {
@@ -157,11 +187,11 @@ func (s *step) holds(f *logic.Fact, state view, given map[*logic.Var]value) *ter
 // assumeLemmas assumes the facts of local.fol about the acting node, v, and the message that it receives, m.
 func (s *step) assumeLemmas(state view) {
 	for _, f := range s.theory.Facts {
-		if f.Section != LemmaSection {
+		if f.Kind == "axiom" || f.Section != LemmaSection && f.Section != ProcessLemmaSection {
 			continue
 		}
 		if f.Kind != "lemma" {
-			s.refuse("the " + f.Kind + " " + f.Name + " in local.fol, which may have only lemmas")
+			s.refuse("the " + f.Kind + " " + f.Name + " in the section " + f.Section + ", which may have only lemmas")
 		}
 		given := map[*logic.Var]value{}
 		for _, v := range f.Vars {
@@ -183,8 +213,9 @@ func (s *step) isInNetwork(state view, slot int) *term {
 	return or(isOther, state(s.theory.Symbol("sent"), m).(*term))
 }
 
-// take applies an action of the model on the current path, and makes its guards goals. It returns the state after it.
-func (s *step) take(before view, name string, args tuple) view {
+// take applies an action of the model on the current path, and makes its guards goals, except those that another part has
+// proved. It returns the state after it.
+func (s *step) take(before view, name string, args tuple, proved ...string) view {
 	a, when := s.theory.Action(name), and(s.enabled, s.path())
 	if a == nil || len(args) != len(a.Params)-1 {
 		s.refuse(fmt.Sprintf("the action %q with %d arguments, which the model lacks", name, len(args)))
@@ -196,7 +227,9 @@ func (s *step) take(before view, name string, args tuple) view {
 	guards, after := s.algebra.Take(a, before, params)
 	for i, guard := range a.Guards() {
 		otherwise := fmt.Sprintf("it takes the model's %s without its guard %s", name, guard)
-		s.addGoal(otherwise, implies(when, guards[i].(*term)), remedyOfGuard)
+		if !slices.Contains(proved, guard) {
+			s.addGoal(otherwise, implies(when, guards[i].(*term)), remedyOfGuard)
+		}
 	}
 	s.taken = append(s.taken, taken{name, when})
 

@@ -1,8 +1,10 @@
 package symbolic
 
 import (
+	"cmp"
 	"go/ast"
 	"go/build"
+	"go/constant"
 	"go/token"
 	"go/types"
 	"io"
@@ -39,10 +41,10 @@ func (p *Program) checkRules(source fs.FS) error {
 	if err != nil {
 		return err
 	}
-	if err := spec.CheckReviewed(specification); err != nil {
+	if err := cmp.Or(spec.CheckReviewed(specification), spec.CheckReviewedOfProcesses(specification)); err != nil {
 		return &Refusal{kraftDir, "code that it trusts: " + err.Error()}
 	}
-	for _, dir := range []string{kraftDir, valuesDir, runnerDir, meaningDir} {
+	for _, dir := range []string{kraftDir, valuesDir, runnerDir, meaningDir, bootstrapDir, clusteridDir, composedDir} {
 		for _, file := range p.files[dir] {
 			for n := range ast.Preorder(file) {
 				if what := p.forbidden(n); what != "" {
@@ -64,6 +66,10 @@ func (p *Program) forbidden(n ast.Node) string {
 		}
 		if p.isMissingAction(n) {
 			return "the action " + n.Name.Name + ", which the table of actions lacks: run go generate ./spec/kraft"
+		}
+	case *ast.Ident:
+		if p.isUncounted(p.Defs[n]) {
+			return "the action " + n.Name + ", which NumActions lacks: run go generate ./spec/kraft"
 		}
 	case *ast.UnaryExpr: // only an entry may have its address taken, since a write through that shows its type
 		if field, ok := ast.Unparen(n.X).(*ast.SelectorExpr); ok && n.Op == token.AND {
@@ -113,4 +119,11 @@ func (p *Program) isMissingAction(d *ast.FuncDecl) bool {
 		}
 	}
 	return false
+}
+
+// isUncounted reports whether an object is an action of a process that the derived tables do not know yet.
+func (p *Program) isUncounted(object types.Object) bool {
+	c, ok := object.(*types.Const)
+	count := p.packages[composedDir].Scope().Lookup("NumActions").(*types.Const)
+	return ok && c != count && c.Type() == count.Type() && constant.Compare(c.Val(), token.GEQ, count.Val())
 }

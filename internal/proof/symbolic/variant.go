@@ -6,6 +6,7 @@ import (
 	"go/types"
 	"maps"
 	"slices"
+	"strconv"
 
 	"github.com/quorate/quorate/spec/kraft/system"
 )
@@ -15,6 +16,8 @@ type Variant struct {
 	// Differences has ids of Kafka's differences (package released). Mutation is the id of a mutation, which applies last.
 	Differences []string
 	Mutation    string
+	// ProcessMutation is the id of a mutation of spec/composed, spec/bootstrap or spec/clusterid, and Of is that directory.
+	ProcessMutation, Of string
 	// DropGuard names a guard that is taken as true in the action DropAction.
 	DropAction, DropGuard string
 }
@@ -45,10 +48,13 @@ func (v Variant) packages() (dirs []string) {
 	if v.Mutation != "" {
 		dirs = append(dirs, modelsDir)
 	}
+	if v.ProcessMutation != "" {
+		dirs = append(dirs, v.Of+"/system")
+	}
 	return dirs
 }
 
-// applyVariant replaces the two functions that package meaning has for this purpose.
+// applyVariant replaces the functions that package meaning has for this purpose.
 func (x *machine) applyVariant() {
 	v := x.variant
 	x.natives[x.function("ChangeRules")] = &native{func(rules tuple) value {
@@ -62,6 +68,12 @@ func (x *machine) applyVariant() {
 		x.readsGlobals = false
 		return tuple{}
 	}}
+	if v.ProcessMutation != "" {
+		x.natives[x.function("ChangeProcessRules")] = &native{func(rules tuple) value {
+			i := slices.Index([]string{composedDir, bootstrapDir, clusteridDir}, v.Of)
+			return x.call(x.processOverride(), rules[i:i+1])
+		}}
+	}
 	if v.DropGuard != "" {
 		action, guard := number(x.count("Action"+v.DropAction)), number(x.count(v.DropGuard))
 		x.natives[x.function("DropsGuard")] = &native{func(args tuple) value { return x.equal(args, tuple{action, guard}) }}
@@ -81,6 +93,19 @@ func (x *machine) override(typeName, id string) value {
 		}
 	}
 	panic(x.refusal("the " + typeName + " " + id + ": no literal has that ID and an Override"))
+}
+
+// processOverride returns the last argument of the call that declares the variant's mutation of a process.
+func (x *machine) processOverride() value {
+	for _, file := range x.files[x.variant.Of+"/system"] {
+		for n := range ast.Preorder(file) {
+			call, ok := n.(*ast.CallExpr)
+			if ok && types.ExprString(call.Fun) == "mutation" && types.ExprString(call.Args[0]) == strconv.Quote(x.variant.ProcessMutation) {
+				return x.eval(call.Args[len(call.Args)-1])
+			}
+		}
+	}
+	panic(x.refusal("the mutation " + x.variant.ProcessMutation + ": no call of mutation has that id"))
 }
 
 // fieldsOf returns the fields of a node by their names, if it is a literal of the named type.

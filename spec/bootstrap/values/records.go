@@ -2,6 +2,8 @@
 // Checkpoints depend on its encodings.
 package values
 
+import "errors"
+
 // Content identifies a set of bootstrap records by its source. In the log, a set is two records: the
 // metadata.version and the rest.
 type Content uint8
@@ -54,6 +56,9 @@ type Record uint16
 
 // NewRecord returns a record. Its kind and its epoch take four bits each.
 func NewRecord(k Kind, epoch uint8, c Content) Record {
+	if epoch > 0xf {
+		panic(errors.New("a record's epoch is at most 15: lower epochs"))
+	}
 	return Record(k) | Record(epoch)<<4 | Record(c)<<8
 }
 

@@ -2,7 +2,10 @@
 // of the protocol. Checkpoints depend on its encodings.
 package values
 
-import "fmt"
+import (
+	"errors"
+	"fmt"
+)
 
 // ID is a cluster id.
 type ID uint8
@@ -52,6 +55,9 @@ type Record uint16
 
 // NewRecord returns a record of a cluster, which is 0 for A.
 func NewRecord(k Kind, epoch uint8, cluster int, id ID) Record {
+	if epoch > 0xf || id > 0x3f {
+		panic(errors.New("a record's epoch is at most 15, and its id at most 63: lower epochs"))
+	}
 	return Record(k) | Record(epoch)<<4 | Record(cluster+1)<<8 | Record(id)<<10
 }
 

@@ -98,6 +98,9 @@ func (s *System) systemOf(p *composed.Process) *kraftsystem.System {
 	return s.steady
 }
 
+// Context returns the context in which the system takes actions.
+func (s *System) Context() composed.Ctx { return s.ctx }
+
 // Info implements contract.System.
 func (s *System) Info() *contract.Info { return &s.info }
 

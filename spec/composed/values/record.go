@@ -2,6 +2,8 @@
 package values
 
 import (
+	"errors"
+
 	"github.com/quorate/quorate/spec/bootstrap"
 	"github.com/quorate/quorate/spec/clusterid"
 	"github.com/quorate/quorate/spec/kraft"
@@ -59,12 +61,25 @@ func (r Record) Pack() kraft.RecordKind {
 	case kind == WholeRecord && isDrawn:
 		kind = drawnWholeRecord
 	}
+	return Join(kind, value)
+}
+
+// Join stores a kind and a value in one byte. It panics if one of them needs more than four bits.
+func Join(kind, value kraft.RecordKind) kraft.RecordKind {
+	if kind|value > kindMask {
+		panic(errors.New("a record cannot hold this kind, source or cluster id: lower epochs"))
+	}
 	return kind | value<<kindBits
+}
+
+// Split returns what [Join] has stored.
+func Split(joined kraft.RecordKind) (kind, value kraft.RecordKind) {
+	return joined & kindMask, joined >> kindBits
 }
 
 // RecordIn returns the record that a run of a replica's log repeats.
 func RecordIn(run kraft.Run) Record {
-	kind, value := run.Kind&kindMask, run.Kind>>kindBits
+	kind, value := Split(run.Kind)
 	source := bootstrap.Content(value)
 	switch kind {
 	case VersionRecord:
