@@ -33,7 +33,7 @@ func (q *query) conditionOf(a *predicate) condition {
 	}
 	var goal func(explore.State) contract.Props
 	if r := q.readingOf(a.text); !r.isOpaque {
-		goal = explore.RememberedByFields(q.spec, names, r.textOf, goalOf(a.in(q.spec.Env)))
+		goal = explore.RememberedByFields(q.spec, names, r.textOf, func(env map[string]any) contract.Props { return contract.Props(1).If(a.holds(env)) })
 	}
 	if goal == nil && !hasSeveral {
 		goal = explore.Remembered(q.spec, names, goalOf(a.in(q.spec.Env)))
