@@ -29,13 +29,13 @@ func hardCase(t testing.TB, seed uint64, change bool) (*traces.HardCase, traces.
 	return c, traces.Options{Run: c.Run, Hidden: c.Hidden, HiddenAt: []int32{c.Lost}}, nil
 }
 
-// A valid run is accepted regardless of the omitted data, and a changed run gets a verdict.
+// A valid run is accepted regardless of the omitted data, and a changed run gets a verdict. With -v, it prints the verdicts.
 func TestHard(t *testing.T) {
 	testlevel.Require(t, testlevel.Merge)
 	if testing.Short() {
 		t.Skip("slow with the race detector")
 	}
-	seeds := uint64(60)
+	seeds := testlevel.Pick[uint64](0, 60, 200)
 	verdicts, hidden := map[traces.Verdict]int{}, uint64(0)
 	for seed := uint64(1); seed <= seeds; seed++ {
 		c, opt, err := hardCase(t, seed, false)

@@ -1,53 +1,55 @@
 package main
 
+// This file has the operators, which propose the edits of a function. README.md lists them. An edit need not compile:
+// source.go drops those that do not. A change of the order in which operators draw from their random source gives
+// another sample.
+
 import (
 	"fmt"
 	"go/ast"
 	"go/token"
 	"go/types"
 	"math/rand/v2"
+	"path"
 	"slices"
 )
 
-// edit is a small change to the source of one function.
-type edit struct {
-	// Operator names the mutation operator that produced the edit.
-	Operator string
-	// Where is the edit's file and line, and Func is the edited function.
-	Where, Func string
-	Old, New    string
-	number      int // position in the sample, starting at 1
-
-	// These fields locate the edited function body, from its opening brace, and the changed range, as file offsets.
-	file        string
-	begin, end  int
-	first, last int
-	void        bool // the function returns nothing
+// applyOperators returns the edits of some functions, in their order.
+func applyOperators(src *source, info *types.Info, functions []*ast.FuncDecl) []edit {
+	f := &finder{src: src, info: info, random: rand.New(rand.NewPCG(sampleSeed, 0)), substitutes: map[string][]substitute{}}
+	for _, fn := range functions {
+		f.collectSubstitutes(fn)
+	}
+	for _, fn := range functions {
+		f.find(fn)
+	}
+	return f.edits
 }
 
-// finder finds the code in one package to which the operators apply.
+// finder collects the edits of one package.
 type finder struct {
-	fset    *token.FileSet
-	info    *types.Info
-	text    func(from, to token.Pos) string
-	random  *rand.Rand
-	readers map[string][]reader // keyed by the type of the root variable
-	fn      *ast.FuncDecl
-	edits   []edit
+	src    *source
+	info   *types.Info
+	random *rand.Rand // chooses one substitute among several
+	// substitutes has the selectors that the package applies to variables of each type. The key "" has its constants.
+	substitutes map[string][]substitute
+	fn          *ast.FuncDecl // the function being edited
+	edits       []edit
 }
 
-// reader is an expression suffix that reads a value from a variable: a selector, or a call without arguments.
-type reader struct {
-	behind string
-	of     types.Type
+// substitute is source text that can replace another of the same type: a constant, or a chain of selectors and calls
+// without arguments, such as ".Log.End()".
+type substitute struct {
+	text string
+	typ  types.Type // of its value
 }
 
 // ignored lists the types and calls that only describe a step and do not affect it.
 var ignored = []string{"Guard", "Props", "ActionID", "Action", "sometimes", "Require",
 	"recordTruncation", "recordReset", "recordAppend", "recordVoters", "recordBatch"}
 
-// asserts reports whether a statement is an assertion. Assertions are not edited.
-func asserts(n ast.Node) bool {
+// isAssertion reports whether a statement is an assertion. Assertions are not edited.
+func isAssertion(n ast.Node) bool {
 	if s, ok := n.(*ast.ExprStmt); ok {
 		n = s.X
 	}
@@ -59,21 +61,29 @@ func asserts(n ast.Node) bool {
 	return ok && s.Sel.Name == "assert"
 }
 
+// add proposes to replace a node by some text.
 func (f *finder) add(operator string, at ast.Node, text string) {
 	f.replace(operator, at.Pos(), at.End(), text)
 }
 
+// replace proposes to replace a range by some text, unless that changes nothing.
 func (f *finder) replace(operator string, from, to token.Pos, text string) {
-	old := f.text(from, to)
+	old := f.src.between(from, to)
 	if old == text {
 		return
 	}
-	p, offset := f.fset.Position(from), func(p token.Pos) int { return f.fset.Position(p).Offset }
+	file := f.src.packages.Positions.File(from)
 	f.edits = append(f.edits, edit{
-		Operator: operator, Where: fmt.Sprintf("%s:%d", p.Filename, p.Line), Func: f.fn.Name.Name, Old: old, New: text,
-		file: p.Filename, begin: offset(f.fn.Body.Lbrace), end: offset(f.fn.Body.Rbrace), first: p.Offset, last: offset(to), void: f.fn.Type.Results == nil,
+		operator: operator, old: old, new: text,
+		where: fmt.Sprintf("%s:%d", path.Base(file.Name()), file.Line(from)), function: f.fn.Name.Name,
+		file: file.Name(), void: f.fn.Type.Results == nil,
+		body:    span{file.Offset(f.fn.Body.Lbrace) + 1, file.Offset(f.fn.Body.Rbrace)},
+		changed: span{file.Offset(from), file.Offset(to)},
 	})
 }
+
+// text returns the source of a node.
+func (f *finder) text(n ast.Node) string { return f.src.between(n.Pos(), n.End()) }
 
 // root returns the variable at the start of a chain of selectors and calls without arguments.
 func (f *finder) root(e ast.Expr) *ast.Ident {
@@ -100,37 +110,36 @@ func (f *finder) root(e ast.Expr) *ast.Ident {
 	}
 }
 
-func name(t types.Type) string {
+// typeName returns the name of a type, or of the type that it points to, without its package.
+func typeName(t types.Type) string {
 	if p, ok := t.(*types.Pointer); ok {
 		t = p.Elem()
 	}
-	s := types.TypeString(t, func(*types.Package) string { return "" })
-	return s
+	return types.TypeString(t, func(*types.Package) string { return "" })
 }
 
-// read collects the readers that a function uses, so that they can be substituted elsewhere.
-func (f *finder) read(fn *ast.FuncDecl) {
+// collectSubstitutes adds the selectors and constants that a function uses.
+func (f *finder) collectSubstitutes(fn *ast.FuncDecl) {
+	add := func(key, text string, e ast.Expr) {
+		if !slices.ContainsFunc(f.substitutes[key], func(s substitute) bool { return s.text == text }) {
+			f.substitutes[key] = append(f.substitutes[key], substitute{text, f.info.TypeOf(e)})
+		}
+	}
 	ast.Inspect(fn.Body, func(n ast.Node) bool {
 		e, ok := n.(ast.Expr)
 		if !ok || !f.isValue(e) {
 			return true
 		}
 		if root := f.root(e); root != nil && root != e {
-			r := reader{f.text(root.End(), e.End()), f.info.TypeOf(e)}
-			of := name(f.info.TypeOf(root))
-			if !slices.ContainsFunc(f.readers[of], func(x reader) bool { return x.behind == r.behind }) {
-				f.readers[of] = append(f.readers[of], r)
-			}
-		} else if c, ok := f.constant(e); ok {
-			r := reader{c, f.info.TypeOf(e)}
-			if !slices.ContainsFunc(f.readers[""], func(x reader) bool { return x.behind == r.behind }) {
-				f.readers[""] = append(f.readers[""], r)
-			}
+			add(typeName(f.info.TypeOf(root)), f.src.between(root.End(), e.End()), e)
+		} else if name, ok := f.constant(e); ok {
+			add("", name, e)
 		}
 		return true
 	})
 }
 
+// isValue reports whether an expression is data that can affect a step.
 func (f *finder) isValue(e ast.Expr) bool {
 	tv, ok := f.info.Types[e]
 	if !ok || !tv.IsValue() {
@@ -139,7 +148,7 @@ func (f *finder) isValue(e ast.Expr) bool {
 	if _, ok := tv.Type.Underlying().(*types.Signature); ok {
 		return false
 	}
-	return !slices.Contains(ignored, name(tv.Type))
+	return !slices.Contains(ignored, typeName(tv.Type))
 }
 
 // constant returns the name of e if e is a constant of a named type.
@@ -156,12 +165,12 @@ func (f *finder) constant(e ast.Expr) (string, bool) {
 	return id.Name, named
 }
 
-// pick returns a random reader, other than than, that yields a value of type t.
-func (f *finder) pick(of, than string, t types.Type) (string, bool) {
+// pick returns a random substitute of type t under a key, other than the present text.
+func (f *finder) pick(key, present string, t types.Type) (string, bool) {
 	var list []string
-	for _, r := range f.readers[of] {
-		if r.behind != than && types.Identical(r.of, t) {
-			list = append(list, r.behind)
+	for _, r := range f.substitutes[key] {
+		if r.text != present && types.Identical(r.typ, t) {
+			list = append(list, r.text)
 		}
 	}
 	if len(list) == 0 {
@@ -170,7 +179,7 @@ func (f *finder) pick(of, than string, t types.Type) (string, bool) {
 	return list[f.random.IntN(len(list))], true
 }
 
-// variables returns the function's receiver and parameters, except contexts.
+// variables returns the function's receiver and parameters.
 func (f *finder) variables() (list []*types.Var) {
 	sig := f.info.Defs[f.fn.Name].Type().(*types.Signature)
 	if sig.Recv() != nil {
@@ -196,9 +205,9 @@ func (f *finder) operands(e ast.Expr) {
 	if root == nil {
 		return
 	}
-	of, behind := name(f.info.TypeOf(root)), f.text(root.End(), e.End())
+	key, selectors := typeName(f.info.TypeOf(root)), f.src.between(root.End(), e.End())
 	if root != e {
-		if other, ok := f.pick(of, behind, t); ok {
+		if other, ok := f.pick(key, selectors, t); ok {
 			f.add("another field", e, root.Name+other)
 		}
 	}
@@ -210,9 +219,9 @@ func (f *finder) operands(e ast.Expr) {
 		if root == e && types.Identical(v.Type(), t) {
 			others = append(others, v.Name())
 		}
-		for _, r := range f.readers[name(v.Type())] {
-			if types.Identical(r.of, t) {
-				others = append(others, v.Name()+r.behind)
+		for _, r := range f.substitutes[typeName(v.Type())] {
+			if types.Identical(r.typ, t) {
+				others = append(others, v.Name()+r.text)
 			}
 		}
 	}
@@ -227,7 +236,7 @@ func (f *finder) offByOne(e ast.Expr) {
 	if !ok || b.Info()&types.IsInteger == 0 || b.Info()&types.IsUnsigned != 0 {
 		return
 	}
-	f.add("off by one", e, "("+f.text(e.Pos(), e.End())+[]string{"+1)", "-1)"}[f.random.IntN(2)])
+	f.add("off by one", e, "("+f.text(e)+[]string{"+1)", "-1)"}[f.random.IntN(2)])
 }
 
 // values edits the values that are read.
@@ -242,7 +251,8 @@ func (f *finder) values(e ast.Expr) {
 	f.offByOne(e)
 }
 
-var other = map[token.Token][2]string{
+// comparisons has, for each comparison, the one of the other strictness and the one of the other direction.
+var comparisons = map[token.Token][2]string{
 	token.LSS: {"<=", ">"}, token.LEQ: {"<", ">="}, token.GTR: {">=", "<"}, token.GEQ: {">", "<="},
 }
 
@@ -255,26 +265,26 @@ func (f *finder) conditions(e ast.Expr) {
 	x, binary := e.(*ast.BinaryExpr)
 	switch {
 	case binary && (x.Op == token.LAND || x.Op == token.LOR):
-		f.add("half a condition", e, f.text(x.X.Pos(), x.X.End()))
-		f.add("half a condition", e, f.text(x.Y.Pos(), x.Y.End()))
+		f.add("half a condition", e, f.text(x.X))
+		f.add("half a condition", e, f.text(x.Y))
 		return
-	case binary && other[x.Op] != [2]string{}:
+	case binary && comparisons[x.Op] != [2]string{}:
 		for i, operator := range []string{"strict or not", "turned"} {
-			f.replace(operator, x.OpPos, x.OpPos+token.Pos(len(x.Op.String())), other[x.Op][i])
+			f.replace(operator, x.OpPos, x.OpPos+token.Pos(len(x.Op.String())), comparisons[x.Op][i])
 		}
 		return
 	}
-	if call, ok := e.(*ast.CallExpr); ok && f.silent(call) {
+	if call, ok := e.(*ast.CallExpr); ok && f.isIgnored(call) {
 		return // the condition is an argument of the call
 	}
 	if u, ok := e.(*ast.UnaryExpr); ok && u.Op == token.NOT {
 		return
 	}
-	f.add("negated", e, "!("+f.text(e.Pos(), e.End())+")")
+	f.add("negated", e, "!("+f.text(e)+")")
 }
 
-// silent reports whether a call only records an event.
-func (f *finder) silent(call *ast.CallExpr) bool {
+// isIgnored reports whether a call only records an event.
+func (f *finder) isIgnored(call *ast.CallExpr) bool {
 	s, ok := call.Fun.(*ast.SelectorExpr)
 	return ok && slices.Contains(ignored, s.Sel.Name)
 }
@@ -282,7 +292,7 @@ func (f *finder) silent(call *ast.CallExpr) bool {
 // statements deletes a statement, or swaps it with the previous one.
 func (f *finder) statements(list []ast.Stmt) {
 	for i, s := range list {
-		if asserts(s) {
+		if isAssertion(s) {
 			continue
 		}
 		switch x := s.(type) {
@@ -293,34 +303,57 @@ func (f *finder) statements(list []ast.Stmt) {
 			f.add("left out", x, "")
 			if n := len(x.Lhs); n > 1 && n == len(x.Rhs) {
 				k := f.random.IntN(n)
-				f.replace("old value kept", x.Rhs[k].Pos(), x.Rhs[k].End(), f.text(x.Lhs[k].Pos(), x.Lhs[k].End()))
+				f.replace("old value kept", x.Rhs[k].Pos(), x.Rhs[k].End(), f.text(x.Lhs[k]))
 			}
 		case *ast.IncDecStmt:
 			f.add("left out", x, "")
 		case *ast.ExprStmt:
-			if call, ok := x.X.(*ast.CallExpr); ok && f.silent(call) {
+			if call, ok := x.X.(*ast.CallExpr); ok && f.isIgnored(call) {
 				continue
 			}
 			f.add("left out", x, "")
 		default:
 			continue
 		}
-		if i > 0 && !asserts(list[i-1]) {
+		if i > 0 && !isAssertion(list[i-1]) {
 			before := list[i-1]
 			switch before.(type) {
 			case *ast.AssignStmt, *ast.ExprStmt, *ast.IncDecStmt:
-				f.replace("too early", before.Pos(), s.End(), f.text(s.Pos(), s.End())+"\n"+f.text(before.Pos(), before.End()))
+				f.replace("too early", before.Pos(), s.End(), f.text(s)+"\n"+f.text(before))
 			}
 		}
+	}
+}
+
+// fields drops each field of a struct literal, with its comma.
+func (f *finder) fields(literal *ast.CompositeLit) {
+	if _, ok := f.info.TypeOf(literal).Underlying().(*types.Struct); !ok {
+		return
+	}
+	for i, e := range literal.Elts {
+		kv, ok := e.(*ast.KeyValueExpr)
+		if !ok {
+			continue
+		}
+		if _, isFunc := kv.Value.(*ast.FuncLit); isFunc {
+			continue
+		}
+		end := kv.End()
+		if i+1 < len(literal.Elts) {
+			end = literal.Elts[i+1].Pos()
+		} else if f.src.between(end, end+1) == "," {
+			end++
+		}
+		f.replace("not carried", kv.Pos(), end, "")
 	}
 }
 
 // find applies all operators to a function.
 func (f *finder) find(fn *ast.FuncDecl) {
 	f.fn = fn
-	written := map[ast.Expr]bool{}
+	notOperand := map[ast.Expr]bool{} // targets of assignments, methods and keys, which parents mark before they are visited
 	ast.Inspect(fn.Body, func(n ast.Node) bool {
-		if asserts(n) {
+		if isAssertion(n) {
 			return false
 		}
 		switch x := n.(type) {
@@ -330,45 +363,31 @@ func (f *finder) find(fn *ast.FuncDecl) {
 			f.statements(x.Body)
 		case *ast.AssignStmt:
 			for _, e := range x.Lhs {
-				written[e] = true
+				notOperand[e] = true
 			}
 		case *ast.IncDecStmt:
-			written[x.X] = true
+			notOperand[x.X] = true
 		case *ast.RangeStmt:
-			written[x.Key], written[x.Value] = true, true
+			notOperand[x.Key], notOperand[x.Value] = true, true
 		case *ast.UnaryExpr:
 			if x.Op == token.AND {
-				written[x.X] = true
+				notOperand[x.X] = true
 			}
 		case *ast.CallExpr:
 			if s, ok := x.Fun.(*ast.SelectorExpr); ok && len(x.Args) > 0 {
-				written[s] = true // a method
+				notOperand[s] = true // a method
 			}
 		case *ast.CompositeLit:
-			for i, e := range x.Elts {
-				kv, ok := e.(*ast.KeyValueExpr)
-				if !ok {
-					continue
+			for _, e := range x.Elts {
+				if kv, ok := e.(*ast.KeyValueExpr); ok {
+					if key, ok := kv.Key.(*ast.Ident); ok {
+						notOperand[key] = true
+					}
 				}
-				if id, ok := kv.Key.(*ast.Ident); ok {
-					written[id] = true
-				}
-				if _, isFunc := kv.Value.(*ast.FuncLit); isFunc {
-					continue
-				}
-				if _, ok := f.info.TypeOf(x).Underlying().(*types.Struct); !ok {
-					continue
-				}
-				end := kv.End()
-				if i+1 < len(x.Elts) {
-					end = x.Elts[i+1].Pos()
-				} else if f.text(end, end+1) == "," {
-					end++
-				}
-				f.replace("not carried", kv.Pos(), end, "")
 			}
+			f.fields(x)
 		}
-		if e, ok := n.(ast.Expr); ok && !written[e] {
+		if e, ok := n.(ast.Expr); ok && !notOperand[e] {
 			if f.isValue(e) {
 				f.conditions(e)
 				f.values(e)

@@ -23,13 +23,13 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-var updateGolden = flag.Bool("update", false, "rewrite the golden files in testdata")
+var update = flag.Bool("update", false, "rewrite the golden files in testdata")
 
 // golden compares got with a file in testdata.
 func golden(t *testing.T, name string, got []byte) {
 	t.Helper()
 	path := filepath.Join("testdata", name)
-	if *updateGolden {
+	if *update {
 		require.NoError(t, os.WriteFile(path, got, 0o666))
 	}
 	want, err := os.ReadFile(path)

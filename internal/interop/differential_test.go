@@ -11,18 +11,19 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/quorate/quorate/internal/shared/shrink"
-	"github.com/quorate/quorate/internal/simulation/differential"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/quorate/quorate/internal/shared/shrink"
+	"github.com/quorate/quorate/internal/simulation/differential"
 
 	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 var (
+	update    = flag.Bool("update", false, "store the answers of Kafka, instead of comparing them: TestFormat, or TestDifferential with -seed 0")
 	episodes  = flag.Uint64("episodes", 10, "episodes of TestDifferential for each profile")
 	firstSeed = flag.Uint64("seed", 1000, "seed of the first episode")
-	record    = flag.Bool("record", false, "save Kafka's outcomes for TestRecorded; needs -seed 0")
 )
 
 // TestDifferential sends the same random requests to kraftd and to Kafka's controller, and compares the responses
@@ -31,7 +32,7 @@ func TestDifferential(t *testing.T) {
 	if !strings.HasPrefix(kafka.version, "4.4.") {
 		t.Skipf("kraftd follows the controller of Kafka 4.4, not %s", kafka.version)
 	}
-	require.False(t, *record && *firstSeed != 0, "-record needs -seed 0")
+	require.False(t, *update && *firstSeed != 0, "-update needs -seed 0")
 	table := differential.Table{}
 	for i, p := range differential.Profiles {
 		if i >= 2 && !testlevel.AtLeast(testlevel.Release) {
@@ -59,7 +60,7 @@ func TestDifferentialRace(t *testing.T) {
 	}
 	theirs := result(true)
 	require.Equal(t, theirs, result(false))
-	if *record {
+	if *update {
 		require.NoError(t, os.WriteFile("../../internal/simulation/differential/testdata/race.txt", []byte(strings.Join(theirs, "\n")+"\n"), 0o644))
 	}
 }
@@ -94,7 +95,7 @@ func compareControllers(t *testing.T, p differential.Profile, table differential
 	for ; seed < *firstSeed+p.Episodes(*episodes); seed++ {
 		e := differential.NewEpisode(p, seed)
 		kafka, kraftd := run(e)
-		if *record {
+		if *update {
 			recorded = append(recorded, kafka)
 		}
 		d := differential.Compare(kafka, kraftd, table)
@@ -123,7 +124,7 @@ func compareControllers(t *testing.T, p differential.Profile, table differential
 		}
 		t.Errorf("seed %d:\n%s%s", seed, &history, d)
 	}
-	if *record {
+	if *update {
 		require.NoError(t, differential.Save(filepath.Join("../../internal/simulation/differential/testdata", p.Name+".json.gz"), recorded))
 	}
 	if p.Name == "default" {

@@ -3,7 +3,6 @@
 package interop
 
 import (
-	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -11,16 +10,15 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/log"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/internal/simulation/formats"
-	"github.com/stretchr/testify/require"
 )
 
 const alice = `SCRAM-SHA-256=[name=alice,salt="MWx2NHBkbnc0ZndxN25vdGN4bTB5Y3ZlMg==",password=secret,iterations=8192]`
-
-var updateFormats = flag.Bool("formats.update", false, "store the answers of kafka-storage format, instead of comparing them with the stored ones")
 
 // TestFormat gives the drawn lines of package formats to kafka-storage, in one JVM. The test of that package compares
 // kraftd with the stored answers.
@@ -54,17 +52,17 @@ func TestFormat(t *testing.T) {
 		answer, files, err := line.Observe(fs.OS{}, rootOf(i), runs)
 		require.NoError(t, err)
 		fmt.Fprintln(&answers, answer)
-		if *updateFormats {
+		if *update {
 			t.Logf("line %d: %.600v\n%.3000s", i+1, runs, files)
 		}
 	}
 	const stored = "../simulation/formats/kafka.txt"
-	if *updateFormats {
+	if *update {
 		require.NoError(t, os.WriteFile(stored, []byte(answers.String()), 0o666))
 	}
 	want, err := os.ReadFile(stored)
 	require.NoError(t, err)
-	require.Equal(t, string(want), answers.String(), "if the lines have changed, repeat this test with -formats.update")
+	require.Equal(t, string(want), answers.String(), "if the lines have changed, repeat this test with -update")
 }
 
 // TestDynamicQuorum starts Kafka on a directory from kraftd format -standalone. The log starts with the voters,

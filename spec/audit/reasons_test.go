@@ -20,9 +20,8 @@ import (
 )
 
 var (
-	refuteStates  = flag.Uint64("refute-states", 400, "search the default models below this size for a counterexample to a guard's reason")
-	refuteWalks   = flag.Uint64("refute-walks", 2, "take this many long walks without each guard that has only a reason")
-	updateReasons = flag.Bool("update-reasons", false, "search the new reasons, and record those that stand")
+	refuteStates = flag.Uint64("refute-states", 400, "search the default models below this size for a counterexample to a guard's reason")
+	refuteWalks  = flag.Uint64("refute-walks", 2, "take this many long walks without each guard that has only a reason")
 )
 
 // A guard that has only a reason can be dropped, and no outcome is violated.
@@ -66,8 +65,8 @@ func (r *refutation) walk(t *testing.T) {
 func TestReasonsAreSearched(t *testing.T) {
 	var record strings.Builder
 	for _, m := range explainedModules() {
-		r := newRefutation(m, func(row guards.Row) bool { return !row.IsSearched(m.Name) || *updateReasons && isOfKIP(m, row) })
-		if !*updateReasons {
+		r := newRefutation(m, func(row guards.Row) bool { return !row.IsSearched(m.Name) || *update && isOfKIP(m, row) })
+		if !*update {
 			assert.Empty(t, r.standing, "run make protocol, which searches these reasons of %s", m.Name)
 			continue
 		}
@@ -80,7 +79,7 @@ func TestReasonsAreSearched(t *testing.T) {
 			}
 		}
 	}
-	if *updateReasons {
+	if *update {
 		const file, start = "../internal/guards/searched.go", "map[string]string{"
 		old, err := os.ReadFile(file)
 		require.NoError(t, err)

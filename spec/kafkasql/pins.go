@@ -3,7 +3,7 @@ package kafkasql
 import "github.com/quorate/quorate/checker/module"
 
 // pins holds each model's expected distinct states and depth. After changing the specification, update them with:
-// go test ./spec/audit -run TestConcerns -update-concerns
+// go test ./spec/audit -run TestConcerns -update
 var pins = map[string]module.Pin{
 	"kafkasql-t":               {Distinct: 11672, Depth: 23},
 	"kafkasql-t-deep":          {Distinct: 1188150, Depth: 39},

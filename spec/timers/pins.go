@@ -3,7 +3,7 @@ package timers
 import "github.com/quorate/quorate/checker/module"
 
 // pins holds each model's expected distinct states and depth. After changing the specification, update them with:
-// go test ./spec/audit -run TestConcerns -update-concerns
+// go test ./spec/audit -run TestConcerns -update
 var pins = map[string]module.Pin{
 	"timers-failover":       {Distinct: 14287, Depth: 149},
 	"timers-prevote":        {Distinct: 62576, Depth: 242},

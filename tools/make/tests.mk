@@ -72,7 +72,7 @@ fuzz: ## Run every fuzz target for FUZZTIME, continuing after failures (PACKAGES
 	@$(call in_modules,$(if $(PACKAGES),./,$(MODULES))) $(call script,fuzz) "$(CURDIR)" $(FUZZTIME) $(or $(PACKAGES),./...)
 
 # Results are kept in out/edits, and a second run resumes from them.
-edits: ## Mutation-test the specification and the core (EDITFLAGS='-module election')
+edits: ## Mutation-test the specifications (EDITFLAGS='-module election')
 	go run ./bench/edits $(EDITFLAGS)
 
 SINCE ?= HEAD

@@ -3,7 +3,6 @@ package calls
 import (
 	"bytes"
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -119,9 +118,7 @@ func (f *oldFile) read() error {
 const maxControlRecords = 1000
 
 func decode(line []byte, e *event.Event) error {
-	d := json.NewDecoder(bytes.NewReader(line))
-	d.DisallowUnknownFields()
-	switch err := d.Decode(e); {
+	switch err := ndjson.Unmarshal(line, e); {
 	case err != nil:
 		return err
 	case e.Version != event.Version:

@@ -12,7 +12,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/quorate/quorate/traces/event/internal/mapped"
 	"github.com/quorate/quorate/traces/event/ndjson"
 )
 
@@ -120,18 +119,6 @@ func TestBinaryAllocatesNothing(t *testing.T) {
 	e := benchEvent()
 	dst := make([]byte, 0, 4096)
 	require.Zero(t, testing.AllocsPerRun(100, func() { dst = AppendBinary(dst[:0], &e) }))
-	path := filepath.Join(t.TempDir(), "node-1"+BinaryExt)
-	w, err := Create(path, e.Node)
-	require.NoError(t, err)
-	defer w.Close()
-	e.Inc, e.Seq, e.Step, e.Attach, e.Detach = 1, 1, 1, nil, nil
-	require.NoError(t, w.Write(&e))
-	require.Zero(t, testing.AllocsPerRun(100, func() {
-		e.Seq++
-		if err := w.Write(&e); err != nil {
-			t.Error(err)
-		}
-	}))
 }
 
 func BenchmarkEncodeBinary(b *testing.B) {
@@ -143,106 +130,37 @@ func BenchmarkEncodeBinary(b *testing.B) {
 	}
 }
 
-// killedBinary writes a binary trace file and does not close it, as if the process had been killed.
-func killedBinary(t *testing.T, path string, node Node, events ...Event) {
-	w, err := OpenAppend(path, node)
+// binaryTrace returns a file that the writer of the early releases has closed after three events of node1.
+func binaryTrace(t testing.TB) []byte {
+	b, err := os.ReadFile("testdata/node-1.events")
 	require.NoError(t, err)
-	for i := range events {
-		events[i].Node = node
-		require.NoError(t, w.Write(&events[i]))
-	}
-	// The mapping stays open until the test process exits.
+	return b
 }
 
-// An event survives the process once Write returns, and the next incarnation appends after it.
-func TestBinarySurvives(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "node-1"+BinaryExt)
-	node := Node{ID: 1, Dir: "kQ"}
-	last, found, err := Last(path)
-	require.NoError(t, err)
-	require.False(t, found)
-	killedBinary(t, path, node, at(1, 1, 1), at(1, 2, 1))
-	b, err := os.ReadFile(path)
-	require.NoError(t, err)
-	require.Greater(t, len(b), 1<<17, "it is mapped beyond its end")
-	last, found, err = Last(path)
-	require.NoError(t, err)
-	require.True(t, found)
-	require.Equal(t, int64(2), last.Seq)
+// A killed process left zeros after its events, or only zeros if it had not written the header yet.
+func TestBinaryFileOfEarlyRelease(t *testing.T) {
+	closed, zeros := string(binaryTrace(t)), string(make([]byte, headerBytes))
+	events := [][2]int64{{1, 1}, {1, 2}, {2, 1}}
+	for content, want := range map[string][][2]int64{closed: events, closed + zeros: events, zeros: nil} {
+		got, torn, err := readAll(t, content, "x")
+		require.NoError(t, err)
+		require.Zero(t, torn)
+		require.Equal(t, want, got)
 
-	amended := at(1, 3, 2)
-	amended.Node = node
-	require.NoError(t, Amend(path, &amended))
-	w, err := OpenAppend(path, node)
-	require.NoError(t, err)
-	require.Equal(t, int32(1), w.LastIncarnation())
-	e := at(1, 4, 2)
-	e.Node = node
-	require.ErrorContains(t, w.Write(&e), "incarnation 1")
-	require.Error(t, w.Close())
-	killedBinary(t, path, node, at(2, 1, 1))
-	got, torn, err := readAll(t, read(t, path), "node-1"+BinaryExt)
-	require.NoError(t, err)
-	require.Zero(t, torn)
-	require.Equal(t, [][2]int64{{1, 1}, {1, 2}, {1, 3}, {2, 1}}, got)
-
-	_, err = OpenAppend(path, Node{ID: 2, Dir: "kQ"})
-	require.ErrorContains(t, err, `the file belongs to node 1 (directory "kQ"), not to node 2`)
-	_, err = Create(path, node)
-	require.ErrorIs(t, err, os.ErrExist)
-}
-
-func read(t *testing.T, path string) string {
-	b, err := os.ReadFile(path)
-	require.NoError(t, err)
-	return string(b)
-}
-
-// A file whose process was killed before writing the header has no events, and can be reused.
-func TestBinaryWithoutHeader(t *testing.T) {
-	for _, size := range []int64{0, mapped.Head} {
 		path := filepath.Join(t.TempDir(), "node-1"+BinaryExt)
-		require.NoError(t, os.WriteFile(path, make([]byte, size), 0o644))
-		got, _, err := readAll(t, read(t, path), "x")
+		require.NoError(t, os.WriteFile(path, []byte(content), 0o644))
+		_, err = OpenAppend(path, node1)
+		require.ErrorContains(t, err, "cannot append to a binary trace")
+		after, err := os.ReadFile(path)
 		require.NoError(t, err)
-		require.Empty(t, got)
-		_, found, err := Last(path)
-		require.NoError(t, err)
-		require.False(t, found)
-		killedBinary(t, path, Node{ID: 1}, at(1, 1, 1))
-		got, _, err = readAll(t, read(t, path), "x")
-		require.NoError(t, err)
-		require.Len(t, got, 1)
+		require.Equal(t, content, string(after))
 	}
-}
-
-// A closed file is truncated to the end of its events, and a recording that has ended cannot be continued.
-func TestBinaryClosed(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "node-1"+BinaryExt)
-	w, err := Create(path, Node{ID: 1})
-	require.NoError(t, err)
-	e := at(1, 1, 1)
-	e.Node = Node{ID: 1}
-	require.NoError(t, w.Write(&e))
-	end := at(1, 2, 1)
-	end.Node, end.Action, end.Detach = Node{ID: 1}, "", &Detach{}
-	require.NoError(t, w.Write(&end))
-	require.NoError(t, w.Close())
-	require.ErrorIs(t, w.Write(&end), os.ErrClosed)
-	info, err := os.Stat(path)
-	require.NoError(t, err)
-	require.Less(t, info.Size(), int64(mapped.Head+200))
-	_, err = OpenAppend(path, Node{ID: 1})
-	require.ErrorIs(t, err, errDetached)
 }
 
 // For any damaged or missing byte, the reader either reports the position or returns the original events, apart
 // from values that cannot be verified.
 func TestBinaryReaderRefuses(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "node-1"+BinaryExt)
-	killedBinary(t, path, Node{ID: 1, Dir: "kQ"}, at(1, 1, 1), at(1, 2, 1), at(1, 3, 2))
-	end := int(binary.LittleEndian.Uint64([]byte(read(t, path))[endPos:]))
-	b := []byte(read(t, path))[:end]
+	b := binaryTrace(t)
 	for n := range b {
 		if n == 0 {
 			continue // an empty file
@@ -266,24 +184,13 @@ func TestBinaryReaderRefuses(t *testing.T) {
 	_, _, err := readAll(t, string(version), "x")
 	require.ErrorContains(t, err, "unsupported schema version 2: this program reads only version 1")
 	length := append([]byte(nil), b...)
-	binary.LittleEndian.PutUint32(length[mapped.Head:], 1<<30)
+	binary.LittleEndian.PutUint32(length[headerBytes:], 1<<30)
 	_, _, err = readAll(t, string(length), "x")
 	require.ErrorContains(t, err, "x:1: byte 4096: invalid event length: 1073741824 bytes")
 }
 
 func FuzzBinaryFile(f *testing.F) {
-	dir := f.TempDir()
-	w, err := Create(filepath.Join(dir, "seed"+BinaryExt), Node{ID: 1, Dir: "kQ"})
-	require.NoError(f, err)
-	for seq := range int64(3) {
-		e := at(1, seq+1, 1)
-		e.Node = Node{ID: 1, Dir: "kQ"}
-		require.NoError(f, w.Write(&e))
-	}
-	require.NoError(f, w.Close())
-	b, err := os.ReadFile(filepath.Join(dir, "seed"+BinaryExt))
-	require.NoError(f, err)
-	f.Add(b)
+	f.Add(binaryTrace(f))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		r, err := NewReader(strings.NewReader(string(b)), "x")
 		require.NoError(t, err)
@@ -294,14 +201,6 @@ func FuzzBinaryFile(f *testing.F) {
 		if err != io.EOF {
 			var where *ndjson.FileError
 			require.ErrorAs(t, err, &where)
-		}
-		path := filepath.Join(t.TempDir(), "x"+BinaryExt)
-		require.NoError(t, os.WriteFile(path, b, 0o644))
-		if _, _, err := Last(path); err != nil {
-			return
-		}
-		if w, err := OpenAppend(path, Node{ID: 1, Dir: "kQ"}); err == nil {
-			require.NoError(t, w.Close())
 		}
 	})
 }

@@ -47,16 +47,12 @@ func appendNote(dst []byte, e *Entry) []byte {
 
 func decodeNote(line []byte, e *Entry) error {
 	var n note
-	d := json.NewDecoder(bytes.NewReader(line))
-	d.DisallowUnknownFields()
-	if err := d.Decode(&n); err != nil {
+	if err := ndjson.Unmarshal(line, &n); err != nil {
 		return err
 	}
 	switch {
 	case n.Version != RecordingVersion:
 		return fmt.Errorf("unsupported version %d: this program reads version %d", n.Version, RecordingVersion)
-	case d.More():
-		return errors.New("unexpected data after the object")
 	case n.Entry == Entry{}:
 		return errors.New("the entry is empty")
 	case n.Setup != nil:

@@ -166,8 +166,6 @@ func TestOpenAppendRefuses(t *testing.T) {
 
 	_, err = OpenAppend(path, Node{ID: 9})
 	require.ErrorContains(t, err, `the file belongs to node 1 (directory "kQ"), not to node 9`)
-	_, err = Create(path, node1)
-	require.ErrorIs(t, err, os.ErrExist)
 	require.NoError(t, os.WriteFile(path, []byte("a poem\n"), 0o644))
 	_, err = OpenAppend(path, node1)
 	require.ErrorContains(t, err, "cannot append to the trace")
@@ -176,7 +174,7 @@ func TestOpenAppendRefuses(t *testing.T) {
 // The last event may be far from the end of the file, outside the first block that OpenAppend reads.
 func TestOpenAppendLongLines(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "t")
-	w, err := Create(path, node1)
+	w, err := OpenAppend(path, node1)
 	require.NoError(t, err)
 	long := at(2, 1, 1)
 	for range 3000 {
@@ -332,14 +330,14 @@ func TestAttachAndDetach(t *testing.T) {
 	require.ErrorContains(t, w.Write(at(5, 1)), "an event follows the end of the recording")
 	require.Error(t, w.Close())
 
-	w, err = Create(name+"2", node)
+	w, err = OpenAppend(name+"2", node)
 	require.NoError(t, err)
 	require.NoError(t, w.Write(at(4, 1)))
 	again := at(5, 1)
 	again.Attach = &Attach{}
 	require.ErrorContains(t, w.Write(again), "a recording begins after earlier events")
 
-	w, err = Create(name+"3", node)
+	w, err = OpenAppend(name+"3", node)
 	require.NoError(t, err)
 	require.NoError(t, w.WriteGroup([]Event{*first, *last}))
 	require.NoError(t, w.Close())

@@ -6,10 +6,9 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"strings"
 )
 
-// Writer writes the events of one node, as JSON lines or in the binary form. It buffers lines until Flush, which
+// Writer writes the events of one node as JSON lines. It buffers lines until Flush, which
 // passes them to the operating system in one write. After that they survive the process, and their messages may be
 // sent.
 //
@@ -17,13 +16,9 @@ import (
 //	w.Write(&b)
 //	w.Flush()     // then send
 //
-// In the binary form, an event survives the process as soon as Write returns, without a system call, and Flush does
-// nothing.
-//
 // A Writer is not safe for concurrent use, and writes nothing after an error.
 type Writer struct {
 	w    io.Writer
-	bin  *binaryFile // nil: lines
 	name string
 	buf  []byte
 	seq  sequence
@@ -35,63 +30,19 @@ func NewWriter(w io.Writer, node Node) *Writer {
 	return &Writer{w: w, name: fmt.Sprintf("trace of node %d", node.ID), seq: sequence{node: node, known: true}}
 }
 
-// Create creates a trace file for a node, in the binary form if its name ends in [BinaryExt]. It fails if the file
-// exists.
-func Create(path string, node Node) (*Writer, error) {
-	w := writerOf(path, node)
-	var err error
-	if strings.HasSuffix(path, BinaryExt) {
-		w.bin, err = createBinary(path, os.O_EXCL, node)
-	} else {
-		w.w, err = os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644)
-	}
-	if err != nil {
-		return nil, err
-	}
-	return w, nil
-}
-
-// writerOf returns a writer whose file is not yet open.
-func writerOf(path string, node Node) *Writer {
-	return &Writer{name: path, seq: sequence{node: node, known: true}}
-}
-
 // OpenAppend opens or creates a node's trace file for a new incarnation, which must follow
-// [Writer.LastIncarnation]. The name decides the form, as for Create. A last line that a crash tore is kept, and
-// the next event starts on a new line.
+// [Writer.LastIncarnation]. A last line that a crash tore is kept, and the next event starts on a new line. It
+// refuses the binary file of an early release.
 func OpenAppend(path string, node Node) (*Writer, error) {
-	if binary, err := isBinary(path); err != nil {
-		return nil, err
-	} else if binary {
-		return appendBinary(path, node)
-	}
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR|os.O_APPEND, 0o644)
 	if err != nil {
 		return nil, err
 	}
-	w := writerOf(path, node)
-	w.w = f
+	w := NewWriter(f, node)
+	w.name = path
 	if err := w.resume(f); err != nil {
 		f.Close()
 		return nil, fmt.Errorf("%s: %w", path, err)
-	}
-	return w, nil
-}
-
-func appendBinary(path string, node Node) (*Writer, error) {
-	w := writerOf(path, node)
-	var last Event
-	var found bool
-	var err error
-	if w.bin, found, err = openBinary(path, node, &last); err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
-	}
-	if found {
-		if last.Detach != nil {
-			return nil, errors.Join(fmt.Errorf("%s: %w", path, errDetached), w.bin.close())
-		}
-		// Treat the last event like a torn line, so that no event of that incarnation can follow.
-		w.seq.inc, w.seq.tornInc, w.seq.torn = last.Inc, last.Inc, true
 	}
 	return w, nil
 }
@@ -103,6 +54,10 @@ func (w *Writer) resume(f *os.File) error {
 	size, err := f.Seek(0, io.SeekEnd)
 	if err != nil || size == 0 {
 		return err
+	}
+	head := make([]byte, len(binaryMagic))
+	if _, err := f.ReadAt(head, 0); err == nil && begunBinary(head) {
+		return errors.New("cannot append to a binary trace: convert it with quorate trace lines, or begin another file")
 	}
 	tail := make([]byte, 0, 1<<14)
 	for want := int64(1 << 14); ; want *= 2 {
@@ -118,8 +73,8 @@ func (w *Writer) resume(f *os.File) error {
 			return err
 		}
 		if found {
-			if last.Node != w.seq.node {
-				return otherNode(last.Node, w.seq.node)
+			if owner, node := last.Node, w.seq.node; owner != node {
+				return fmt.Errorf("the file belongs to node %d (directory %q), not to node %d (directory %q)", owner.ID, owner.Dir, node.ID, node.Dir)
 			}
 			if last.Detach != nil {
 				return errDetached
@@ -182,12 +137,6 @@ func (w *Writer) Write(e *Event) error {
 		w.err = fmt.Errorf("%s: refused: %w", w.name, err)
 		return w.err
 	}
-	if w.bin != nil {
-		if err := w.bin.append(e); err != nil {
-			w.err = fmt.Errorf("%s: %w", w.name, err)
-		}
-		return w.err
-	}
 	w.buf = append(AppendJSON(w.buf, e), '\n')
 	return nil
 }
@@ -215,14 +164,9 @@ func (w *Writer) WriteGroup(events []Event) error {
 	return w.Flush()
 }
 
-// Close flushes, and closes the file if Create or OpenAppend opened it or the
-// io.Writer is an io.Closer.
+// Close flushes, and closes the file if OpenAppend opened it or the io.Writer is an io.Closer.
 func (w *Writer) Close() error {
 	err := w.Flush()
-	if w.bin != nil {
-		err = errors.Join(err, w.bin.close())
-		w.bin = nil
-	}
 	if c, ok := w.w.(io.Closer); ok {
 		err = errors.Join(err, c.Close())
 	}

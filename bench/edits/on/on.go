@@ -14,30 +14,30 @@ const Variable = "QUORATE_EDIT"
 
 func init() { Edit, _ = strconv.Atoi(os.Getenv(Variable)) }
 
-// Met, if not nil, collects the edits whose functions are called.
-var Met map[int]bool
+// Called, if not nil, collects the edits whose functions are called.
+var Called map[int]bool
 
-// turns counts loop iterations since an edited function was entered.
-var turns int
+// iterations counts loop iterations since an edited function was entered.
+var iterations int
 
-// Begin reports whether one of the edits from lo to hi is active.
+// Begin is the first call of a function that has the edits from lo to hi. It reports whether one of them is active.
 func Begin(lo, hi int) bool {
-	if Met != nil {
-		for i := lo; i <= hi && !Met[lo]; i++ {
-			Met[hi+lo-i] = true
+	if Called != nil && !Called[lo] {
+		for i := lo; i <= hi; i++ {
+			Called[i] = true
 		}
 	}
 	if Edit < lo || Edit > hi {
 		return false
 	}
-	turns = 0
+	iterations = 0
 	return true
 }
 
-// Turn counts a loop iteration, and panics if an edit has made the loop infinite.
-func Turn() {
-	turns++
-	if turns > 100_000 {
+// Iterate counts a loop iteration, and panics if an edit has made the loop infinite.
+func Iterate() {
+	iterations++
+	if iterations > 100_000 {
 		panic("infinite loop")
 	}
 }

@@ -1,5 +1,7 @@
 package on
 
+// This file is the hook by which the steps of a plain specification are compared with and without an edit.
+
 import "github.com/quorate/quorate/checker"
 
 var (
@@ -7,12 +9,12 @@ var (
 	Watching bool
 	// Spec is the specification of the most recently watched model.
 	Spec any
-	// Beside, if not nil, is called for each explored state with a function that lists the state's steps under any
+	// Compare, if not nil, is called for each explored state with a function that lists the state's steps under any
 	// specification of the same type. The list leaves out steps without effect, and the arguments of actions.
-	Beside func(spec any, take func(spec any) []any)
+	Compare func(spec any, take func(spec any) []any)
 )
 
-// Watch returns a specification that calls [Beside] before it expands a state. It is for one worker.
+// Watch returns a specification that calls [Compare] before it expands a state. It is for one worker.
 func Watch[S any](spec checker.Spec[S]) checker.Spec[S] {
 	if !Watching {
 		return spec
@@ -21,13 +23,15 @@ func Watch[S any](spec checker.Spec[S]) checker.Spec[S] {
 	return &watched[S]{Spec: spec}
 }
 
+// watched is a specification that calls Compare.
 type watched[S any] struct {
 	checker.Spec[S]
-	sink *checker.Sink[S] // appends the steps from the state to the list
+	sink *checker.Sink[S] // appends the steps that leave from to list
 	from *S
 	list []any
 }
 
+// taken is the part of a step that is compared.
 type taken[S any] struct {
 	process           int
 	action            checker.ActionID
@@ -43,8 +47,8 @@ func (w *watched[S]) Next(s *S, out *checker.Sink[S]) {
 			}
 		})
 	}
-	if Beside != nil {
-		Beside(w.Spec, func(other any) []any {
+	if Compare != nil {
+		Compare(w.Spec, func(other any) []any {
 			spec, was := other.(checker.Spec[S]), *s
 			w.from, w.list, w.sink.Met = s, nil, 0
 			spec.Next(&was, w.sink)

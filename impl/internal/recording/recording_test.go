@@ -134,7 +134,7 @@ func TestEarlierRelease(t *testing.T) {
 	events, err := traces.File(c.file(0)).ReadAll()
 	require.NoError(t, err)
 	require.NoError(t, os.Remove(c.file(0)))
-	w, err := event.Create(c.file(0), events[0].Node)
+	w, err := event.OpenAppend(c.file(0), events[0].Node)
 	require.NoError(t, err)
 	require.NoError(t, w.WriteGroup(events))
 	require.NoError(t, w.Close())

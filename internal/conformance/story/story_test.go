@@ -1,12 +1,18 @@
 package story_test
 
 import (
+	"flag"
 	"testing"
 
 	"github.com/cockroachdb/datadriven"
 
 	"github.com/quorate/quorate/internal/conformance/story"
 )
+
+// Package datadriven calls its flag -rewrite.
+func init() {
+	flag.BoolFunc("update", "rewrite the expected output in testdata", func(value string) error { return flag.Set("rewrite", value) })
+}
 
 // Both the specification and the implementation run every story, and both must print the output in the script.
 func TestStories(t *testing.T) {

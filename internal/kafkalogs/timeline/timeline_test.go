@@ -2,6 +2,7 @@ package timeline_test
 
 import (
 	"encoding/json"
+	"flag"
 	"os"
 	"path/filepath"
 	"strings"
@@ -13,7 +14,12 @@ import (
 	"github.com/quorate/quorate/internal/kafkalogs/timeline"
 )
 
-// TestTimeline compares the timelines of INFO logs from several releases with golden files. The flag -rewrite
+// Package datadriven calls its flag -rewrite.
+func init() {
+	flag.BoolFunc("update", "rewrite the expected output in testdata", func(value string) error { return flag.Set("rewrite", value) })
+}
+
+// TestTimeline compares the timelines of INFO logs from several releases with golden files. The flag -update
 // updates the files.
 func TestTimeline(t *testing.T) {
 	datadriven.Walk(t, "testdata/timeline", func(t *testing.T, path string) {

@@ -1,8 +1,7 @@
 package planted
 
 import (
-	"bytes"
-	"encoding/json"
+	"encoding/json/v2"
 	"os"
 	"os/exec"
 	"path"
@@ -23,9 +22,7 @@ func Read(t T, file string) (faults []Fault) {
 	t.Helper()
 	text, err := os.ReadFile(file)
 	must(t, err, file)
-	list := json.NewDecoder(bytes.NewReader(text))
-	list.DisallowUnknownFields()
-	must(t, list.Decode(&faults), file)
+	must(t, json.Unmarshal(text, &faults, json.RejectUnknownMembers(true), json.MatchCaseInsensitiveNames(true)), file)
 	return faults
 }
 

@@ -5,7 +5,7 @@
 // draw.go draws what an operator may choose, and mistakes.go what may be wrong. differences.go states where kraftd is meant
 // to differ. After a change of those files, store Kafka's answers again. With -v, this also prints them in full:
 //
-//	go test -tags interop ./internal/interop -run 'TestFormat$' -formats.update
+//	go test -tags interop ./internal/interop -run 'TestFormat$' -update
 package formats
 
 import (

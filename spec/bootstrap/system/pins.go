@@ -3,7 +3,7 @@ package system
 import "github.com/quorate/quorate/checker/module"
 
 // pins holds each model's expected distinct states and depth. After changing the specification, update them with:
-// go test ./spec/audit -run TestConcerns -update-concerns
+// go test ./spec/audit -run TestConcerns -update
 var pins = map[string]module.Pin{
 	"bootstrap-format":           {Distinct: 3883, Depth: 38},
 	"bootstrap-cases":            {Distinct: 223384, Depth: 48},

@@ -3,7 +3,7 @@ package system
 import "github.com/quorate/quorate/checker/module"
 
 // pins holds each model's expected distinct states and depth. After changing the specification, update them with:
-// go test ./spec/audit -run TestConcerns -update-concerns
+// go test ./spec/audit -run TestConcerns -update
 var pins = map[string]module.Pin{
 	"pair-election-commit":             {Distinct: 146732, Depth: 36},
 	"pair-election-bootstrap":          {Distinct: 343502, Depth: 39},

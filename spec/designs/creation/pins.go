@@ -3,7 +3,7 @@ package creation
 import "github.com/quorate/quorate/checker/module"
 
 // pins holds each model's expected distinct states and depth. After changing the specification, update them with:
-// go test ./spec/audit -run TestConcerns -update-concerns
+// go test ./spec/audit -run TestConcerns -update
 var pins = map[string]module.Pin{
 	"creation":               {Distinct: 14494, Depth: 28},
 	"creation-restart":       {Distinct: 29584, Depth: 23},

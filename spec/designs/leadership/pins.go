@@ -3,7 +3,7 @@ package leadership
 import "github.com/quorate/quorate/checker/module"
 
 // pins holds each model's expected distinct states and depth. After changing the specification, update them with:
-// go test ./spec/audit -run TestConcerns -update-concerns
+// go test ./spec/audit -run TestConcerns -update
 var pins = map[string]module.Pin{
 	"leadership":                  {Distinct: 137320, Depth: 21},
 	"leadership-sessions":         {Distinct: 306370, Depth: 21},

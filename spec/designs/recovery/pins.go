@@ -3,7 +3,7 @@ package recovery
 import "github.com/quorate/quorate/checker/module"
 
 // pins holds each model's expected distinct states and depth. After changing the specification, update them with:
-// go test ./spec/audit -run TestConcerns -update-concerns
+// go test ./spec/audit -run TestConcerns -update
 var pins = map[string]module.Pin{
 	"recovery":                  {Distinct: 19521, Depth: 32},
 	"recovery-choice":           {Distinct: 110526, Depth: 16},

@@ -3,7 +3,7 @@ package sessions
 import "github.com/quorate/quorate/checker/module"
 
 // pins holds each model's expected distinct states and depth. After changing the specification, update them with:
-// go test ./spec/audit -run TestConcerns -update-concerns
+// go test ./spec/audit -run TestConcerns -update
 var pins = map[string]module.Pin{
 	"sessions":        {Distinct: 489445, Depth: 19},
 	"sessions-reads":  {Distinct: 44077, Depth: 18},

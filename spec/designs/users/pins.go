@@ -3,7 +3,7 @@ package users
 import "github.com/quorate/quorate/checker/module"
 
 // pins holds each model's expected distinct states and depth. After changing the specification, update them with:
-// go test ./spec/audit -run TestConcerns -update-concerns
+// go test ./spec/audit -run TestConcerns -update
 var pins = map[string]module.Pin{
 	"users-client":           {Distinct: 970639, Depth: 35},
 	"users-read":             {Distinct: 248858, Depth: 27},

@@ -6,11 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"reflect"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/quorate/quorate/traces/event/ndjson"
 )
 
 // ErrTorn is wrapped by the error for a truncated line, as when its writer was killed.
@@ -30,31 +33,22 @@ func AppendJSON(dst []byte, e *Event) []byte {
 // Decode parses a line. It refuses unknown, duplicate and missing fields, wrong types, and numbers out of range.
 func Decode(line []byte, e *Event) error {
 	*e = Event{}
-	d := json.NewDecoder(bytes.NewReader(line))
-	d.DisallowUnknownFields()
-	if err := d.Decode(e); err != nil {
-		if errors.Is(err, io.ErrUnexpectedEOF) || err == io.EOF {
-			return ErrTorn
-		}
+	switch err := ndjson.Unmarshal(line, e); {
+	case errors.Is(err, io.ErrUnexpectedEOF):
+		return ErrTorn
+	case err != nil:
 		return err
-	}
-	if _, err := d.Token(); err != io.EOF {
-		return errors.New("unexpected data after the object")
 	}
 	if err := e.Check(); err != nil {
 		return err
 	}
-	// encoding/json would accept names in any case, duplicate and missing fields, and null.
-	given, err := flatten(line)
-	if err != nil {
+	// A missing field, a null, or a zero that should be omitted shows when the event is encoded again.
+	var given, want any
+	if err := errors.Join(json.Unmarshal(line, &given), json.Unmarshal(AppendJSON(nil, e), &want)); err != nil {
 		return err
 	}
-	want, err := flatten(AppendJSON(nil, e))
-	if err != nil {
-		return err
-	}
-	if field := difference(given, want); field != "" {
-		return fmt.Errorf("the field %q is missing, duplicated, or does not match the schema", field)
+	if path, differs := difference(given, want); differs {
+		return fmt.Errorf("the field %q is missing, or does not match the schema", strings.TrimPrefix(path, "."))
 	}
 	return nil
 }
@@ -62,53 +56,25 @@ func Decode(line []byte, e *Event) error {
 // Check returns an error for a value that the schema does not allow.
 func (e *Event) Check() error { return check(reflect.ValueOf(e).Elem()) }
 
-// flatten lists the fields of a line as path=value.
-func flatten(line []byte) (list []string, err error) {
-	d := json.NewDecoder(bytes.NewReader(line))
-	d.UseNumber()
-	var walk func(at string) error
-	walk = func(at string) error {
-		t, err := d.Token()
-		if err != nil {
-			return err
-		}
-		open, isOpen := t.(json.Delim)
-		if !isOpen {
-			list = append(list, fmt.Sprintf("%s=%v", at, t))
-			return nil
-		}
-		list = append(list, at+"="+open.String())
-		for i := 0; d.More(); i++ {
-			below := fmt.Sprintf("%s[%d]", at, i)
-			if open == '{' {
-				name, err := d.Token()
-				if err != nil {
-					return err
-				}
-				below = fmt.Sprintf("%s.%v", at, name)
-			}
-			if err := walk(below); err != nil {
-				return err
+// difference returns the first path at which two decoded JSON values differ.
+func difference(a, b any) (path string, differs bool) {
+	switch a := a.(type) {
+	case map[string]any:
+		b, _ := b.(map[string]any)
+		for _, name := range slices.Sorted(slices.Values(slices.AppendSeq(slices.Collect(maps.Keys(a)), maps.Keys(b)))) {
+			if path, differs := difference(a[name], b[name]); differs || a[name] == nil {
+				return "." + name + path, true
 			}
 		}
-		_, err = d.Token()
-		return err
+	case []any:
+		b, _ := b.([]any)
+		for i := range min(len(a), len(b)) {
+			if path, differs := difference(a[i], b[i]); differs {
+				return fmt.Sprintf("[%d]%s", i, path), true
+			}
+		}
 	}
-	err = walk("")
-	slices.Sort(list)
-	return list, err
-}
-
-// difference returns the first path that differs, or "".
-func difference(a, b []string) string {
-	for len(a) > 0 && len(b) > 0 && a[0] == b[0] {
-		a, b = a[1:], b[1:]
-	}
-	if len(a)+len(b) == 0 {
-		return ""
-	}
-	path, _, _ := strings.Cut(slices.Min(slices.Concat(a, b)), "=")
-	return strings.TrimPrefix(path, ".")
+	return "", !reflect.DeepEqual(a, b)
 }
 
 // check validates values against the struct tags min, max, enum and pattern.

@@ -166,7 +166,7 @@ func TestDecodeRefuses(t *testing.T) {
 		{`"v":1`, `"v":2`, "v: 2 is more than 1"},
 		{`"v":1`, `"V":1`, `"V"`},
 		{`"node":1,`, ``, `"node"`},
-		{`"node":1,`, `"node":1,"node":1,`, `"node"`},
+		{`"node":1,`, `"node":1,"node":1,`, "node: duplicate"},
 		{`"node":1`, `"node":-1`, "node: -1 is less than 0"},
 		{`"node":1`, `"node":1.5`, "1.5"},
 		{`"node":1`, `"node":null`, `"node"`},
@@ -176,7 +176,7 @@ func TestDecodeRefuses(t *testing.T) {
 		{`"epoch":3`, `"epoch":0`, `"epoch"`}, // a zero value must be omitted
 		{`"epoch":3`, `"zero":{"records":1,"digest":"xyz"}`, "zero: digest: "},
 		{`"epoch":3`, `"records":[{"kind":"Begin"},{"kind":"Bogus"}]`, `records: [1]: kind: "Bogus" is not one of`},
-		{`}`, `}{}`, "unexpected data after"},
+		{`}`, `}{}`, "after top-level value"},
 	} {
 		bad := strings.Replace(good, c.old, c.new, 1)
 		err := Decode([]byte(bad), &e)

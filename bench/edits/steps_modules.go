@@ -1,5 +1,8 @@
 package main
 
+// This file finds the edits that change a step of a model, for the modules other than KRaft. Their state types are
+// private, so the edited program patches a hook into the checker, which passes their steps as values of type any.
+
 import (
 	"cmp"
 	"fmt"
@@ -30,72 +33,65 @@ func addStepHook(files overlay.Files, root string) error {
 	return nil
 }
 
-// oneIn is the sampling interval: after the first states, steps are compared in one state out of oneIn.
-const oneIn = 10
+// exploreModule returns the baseline of a model, for the edits from after+1 to last.
+func exploreModule(model *module.Model, after, last int) (*baseline, error) {
+	const sampleOneIn = 10 // the share of states that are compared after the first alwaysCompared
 
-// steps explores a model. It records the edits whose functions the model calls, and which of the edits numbered
-// after+1 to last change a step.
-func steps(model *module.Model, after, last int) (*reach, error) {
 	called := map[int]bool{}
-	on.Met, on.Watching = called, true
+	on.Called, on.Watching = called, true
 	defer func() { on.Watching = false }()
 	run, err := model.New(module.Variant{})
 	if err != nil {
 		return nil, err
 	}
-	on.Met = nil
-	made, differ := map[int]any{}, map[int]bool{} // the specification built with each edit of its rules
-	under := func(n int, differs func() bool) {
-		if n <= after || n > last || differ[n] {
-			return
-		}
-		on.Edit = n
-		defer func() {
-			on.Edit = 0
-			if recover() != nil {
-				differ[n] = true
-			}
-		}()
-		if differs() {
-			differ[n] = true
+	on.Called = nil
+
+	changing := map[int]bool{}
+	compare := func(edit int, differs func() bool) {
+		if after < edit && edit <= last && !changing[edit] && differsUnder(edit, differs) {
+			changing[edit] = true
 		}
 	}
-	for n := range called {
-		under(n, func() bool {
+	rebuilt := map[int]any{} // the specification under each edit of a function that runs while it is built
+	for edit := range called {
+		compare(edit, func() bool {
 			_, err := model.New(module.Variant{})
-			made[n] = on.Spec
+			rebuilt[edit] = on.Spec
 			return err != nil
 		})
 	}
-	asked, all := 0, called
+
+	calledInSearch := called
 	if after > 0 {
-		all = nil // the first batch has already recorded every call
+		calledInSearch = nil // the first batch has already recorded every call
 	}
-	on.Met = all
-	on.Beside = func(spec any, take func(spec any) []any) {
-		asked++
-		if asked > often && asked%oneIn != 0 {
+	states := 0
+	on.Called = calledInSearch
+	on.Compare = func(spec any, stepsOf func(spec any) []any) {
+		states++
+		if states > alwaysCompared && states%sampleOneIn != 0 {
 			return
 		}
-		on.Met = map[int]bool{}
-		want, met := take(spec), on.Met
-		on.Met = nil
-		for n := range made {
-			met[n] = true
+		concerned := map[int]bool{}
+		on.Called = concerned
+		want := stepsOf(spec)
+		on.Called = nil
+		for edit := range rebuilt {
+			concerned[edit] = true
 		}
-		for n := range met {
-			called[n] = true
-			under(n, func() bool { return !sameSet(take(cmp.Or(made[n], spec)), want) })
+		for edit := range concerned {
+			called[edit] = true
+			compare(edit, func() bool { return !sameSet(stepsOf(cmp.Or(rebuilt[edit], spec)), want) })
 		}
-		on.Met = all
+		on.Called = calledInSearch
 	}
 	res, err := run.Run(checker.Options{Workers: 1, KeepGoing: model.Unsafe != ""})
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", model.Name, err)
 	}
-	r := reachOf(model, slices.Sorted(maps.Keys(differ)), res)
-	r.Called = slices.Sorted(maps.Keys(called))
-	return r, nil
+	b := baselineOf(model, res)
+	b.Called, b.Changing = slices.Sorted(maps.Keys(called)), slices.Sorted(maps.Keys(changing))
+	return b, nil
 }
 
 // sameSet reports whether two lists have the same steps, ignoring order and duplicates.
