@@ -85,7 +85,7 @@ type stagedRun struct {
 // startFetches uses two voters and one writer, so each commit needs exactly one fetch of records. Flushes are skipped,
 // since they would hide it.
 func startFetches(b *testing.B) stagedRun {
-	w := workload.Workload{Load: workload.Load{Clients: 1, Size: steadyFetchBytes}}
+	w := workload.Workload{Clients: 1, Size: steadyFetchBytes}
 	return startStaged(b, w, 2, workload.Disk{Volatile: true})
 }
 

@@ -150,8 +150,7 @@ type forwarded struct {
 // forward wraps a request as a broker does for its client.
 func forward(q kmsg.Request, user string) *forwarded {
 	const length = 4
-	return &forwarded{inner: q, EnvelopeRequest: kmsg.EnvelopeRequest{
+	return &forwarded{inner: q,
 		RequestData: formatter.AppendRequest(nil, q, 1)[length:], ClientHostAddress: []byte{127, 0, 0, 1},
-		RequestPrincipal: (&kmsg.DefaultPrincipalData{Type: "User", Name: user}).AppendTo(nil),
-	}}
+		RequestPrincipal: (&kmsg.DefaultPrincipalData{Type: "User", Name: user}).AppendTo(nil)}
 }

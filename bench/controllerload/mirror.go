@@ -154,7 +154,7 @@ type mirror struct {
 }
 
 func newMirror(c *cluster) *mirror {
-	return &mirror{observer: observer{client: client{c: c}, id: firstBroker - 1}, image: image.New()}
+	return &mirror{c: c, id: firstBroker - 1, image: image.New()}
 }
 
 // view returns a copy of the metadata.
@@ -247,7 +247,7 @@ func (m *mirror) catchUp(ctx context.Context) error {
 
 // imitate fetches the log for one broker, from the mirror's offset on, and discards it.
 func (m *mirror) imitate(ctx context.Context, id int32) {
-	o := &observer{client: client{c: m.c, reuse: true}, id: id, discards: true}
+	o := &observer{c: m.c, reuse: true, id: id, discards: true}
 	defer o.close()
 	m.mu.Lock()
 	o.lastEpoch = m.endEpoch

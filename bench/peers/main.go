@@ -112,7 +112,7 @@ func chooseModels(names string, quick bool) []*model {
 func available(all []contender, only string) []contender {
 	var run []contender
 	if only != "" {
-		for _, name := range strings.Split(only, ",") {
+		for name := range strings.SplitSeq(only, ",") {
 			if !slices.ContainsFunc(all, func(c contender) bool { return c.name == name }) {
 				var known []string
 				for _, c := range all {

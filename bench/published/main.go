@@ -80,7 +80,7 @@ func run(only []string) error {
 func report(id string) error {
 	b, _ := module.Named(published.Bugs, func(b *planted.Fault) bool { return b.Name == id })
 	verdict := "not expressible"
-	for _, name := range strings.Fields(b.Subject) {
+	for name := range strings.FieldsSeq(b.Subject) {
 		m := audit.Specifications[slices.IndexFunc(audit.Specifications, func(m *module.Module) bool { return m.Name == name })]
 		var err error
 		if verdict, err = score(m, slices.Contains(published.OfProgress, id)); err != nil {

@@ -133,7 +133,7 @@ func TestDiffOfWholeStates(t *testing.T) {
 		assert.ErrorContains(t, err, "the two sides have different initial states: name the fields to compare")
 	})
 	t.Run("a limit", func(t *testing.T) {
-		c := diffOf(t, line, line, DiffOptions{Options: explore.Options{MaxDepth: 2}})
+		c := diffOf(t, line, line, DiffOptions{MaxDepth: 2})
 		assert.Equal(t, report.Limit, c.Status)
 		assert.Equal(t, 3, c.ExitCode())
 		assert.True(t, c.OnlyAOpen)
@@ -200,10 +200,10 @@ func TestDiffOnFields(t *testing.T) {
 	t.Run("out of budget", func(t *testing.T) {
 		ctx, cancel := context.WithCancel(context.Background())
 		cancel()
-		c := diffOf(t, a, a, DiffOptions{On: on.On, Options: explore.Options{Context: ctx}})
+		c := diffOf(t, a, a, DiffOptions{On: on.On, Context: ctx})
 		assert.Equal(t, report.Limit, c.Status)
 		assert.Equal(t, "canceled", c.LimitedBy)
-		c = diffOf(t, a, a, DiffOptions{On: on.On, Options: explore.Options{MaxDistinct: 5}})
+		c = diffOf(t, a, a, DiffOptions{On: on.On, MaxDistinct: 5})
 		assert.Equal(t, report.Limit, c.Status)
 		assert.Equal(t, "states", c.LimitedBy)
 		assert.True(t, c.OnlyAOpen)

@@ -91,7 +91,7 @@ func (l *StepLine) Attributes() []encoding.Attribute {
 func label(head, text string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "<<b>%s</b><br/>", html.EscapeString(head))
-	for _, line := range strings.Split(strings.TrimSuffix(text, "\n"), "\n") {
+	for line := range strings.SplitSeq(strings.TrimSuffix(text, "\n"), "\n") {
 		fmt.Fprintf(&b, `%s<br align="left"/>`, html.EscapeString(line))
 	}
 	b.WriteByte('>')

@@ -38,8 +38,8 @@ func fieldNames(t reflect.Type) (parts []string) {
 	if t == nil || t.Kind() != reflect.Struct {
 		return nil
 	}
-	for i := range t.NumField() {
-		f := t.Field(i)
+	for f := range t.Fields() {
+		f := f
 		name, ok := f.Tag.Lookup("expr")
 		if !ok {
 			name = f.Name

@@ -93,8 +93,7 @@ func parseModels(file string, text []byte) ([]*modelTable, error) {
 		if nbsp := []byte("\u00a0"); bytes.Contains(text, nbsp) { // common in text copied from a web page
 			return parseModels(file, bytes.ReplaceAll(text, nbsp, []byte(" ")))
 		}
-		var where *toml.DecodeError
-		if errors.As(err, &where) {
+		if where, ok := errors.AsType[*toml.DecodeError](err); ok {
 			row, column := where.Position()
 			// The parser reports only the first byte of a multi-byte character, such as a curly quote.
 			if line := bytes.Split(text, []byte("\n"))[row-1]; column <= len(line) && line[column-1] >= utf8.RuneSelf {

@@ -55,7 +55,7 @@ func lampModule() *module.Module {
 		About: func(*struct{}) module.Model { return module.Model{Name: "lamp"} },
 		Pins:  map[string]module.Pin{"lamp": {Distinct: 2, Depth: 2}},
 		Mutations: []module.Mutated[lampSpec]{{
-			Mutation: module.Mutation{ID: "sticks", Model: "lamp", Harmless: "it is only never dark again"},
+			ID: "sticks", Model: "lamp", Harmless: "it is only never dark again",
 			Override: func(l *lampSpec) { l.sticks = true },
 		}},
 		Lives: []module.Live{{

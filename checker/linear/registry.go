@@ -65,8 +65,8 @@ type registryVersion struct {
 
 // latest returns the index of the last version that is not deleted, or -1 if there is none.
 func (s *registrySubject) latest() int {
-	for i := len(s.versions) - 1; i >= 0; i-- {
-		if !s.versions[i].deleted {
+	for i, v := range slices.Backward(s.versions) {
+		if !v.deleted {
 			return i
 		}
 	}

@@ -8,7 +8,6 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
-	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/machine"
 	"github.com/quorate/quorate/checker/internal/value"
 	"github.com/quorate/quorate/checker/report"
@@ -27,7 +26,7 @@ func Linearizable[S any, I, O comparable](m *Model[S], name string, history func
 		c.listed = append(c.listed, output)
 	}
 	d.AddProperty(machine.Property{
-		Property: contract.Property{Name: name, Doc: "each operation must seem to take effect at one moment between its call and its return"},
+		Name: name, Doc: "each operation must seem to take effect at one moment between its call and its return",
 		State: machine.Predicate(func(s *S) bool {
 			return c.holds(value.Encode(codec, history(s)), history(s).timed)
 		}),

@@ -57,27 +57,27 @@ func (r *Rule[S]) Reaches(name string, goal any) *Rule[S] {
 
 // Invariant claims that holds is true of every reachable state.
 func (m *Model[S]) Invariant(name string, holds func(s *S) bool) {
-	m.definition().AddProperty(machine.Property{Property: contract.Property{Name: name, Doc: "it must hold in every state"}, State: machine.Predicate(holds)})
+	m.definition().AddProperty(machine.Property{Name: name, Doc: "it must hold in every state", State: machine.Predicate(holds)})
 }
 
 // StepInvariant claims that holds is true of every step.
 func (m *Model[S]) StepInvariant(name string, holds func(before, after *S) bool) {
-	m.definition().AddProperty(machine.Property{Property: contract.Property{Name: name, Kind: contract.Always, Doc: "it must hold of every step"}, Step: machine.Relation(holds)})
+	m.definition().AddProperty(machine.Property{Name: name, Kind: contract.Always, Doc: "it must hold of every step", Step: machine.Relation(holds)})
 }
 
 // AtEnd claims that holds is true of every state that no action can change. Use it to find deadlocks.
 func (m *Model[S]) AtEnd(name string, holds func(s *S) bool) {
-	m.definition().AddProperty(machine.Property{Property: contract.Property{Name: name, Doc: "it must hold when no action can change the state"}, State: machine.Predicate(holds), Terminal: true})
+	m.definition().AddProperty(machine.Property{Name: name, Doc: "it must hold when no action can change the state", State: machine.Predicate(holds), Terminal: true})
 }
 
 // Reachable claims that goal is true of some reachable state.
 func (m *Model[S]) Reachable(name string, goal func(s *S) bool) {
-	m.definition().AddProperty(machine.Property{Property: contract.Property{Name: name, Kind: contract.Sometimes, Doc: "it must hold in some state"}, State: machine.Predicate(goal)})
+	m.definition().AddProperty(machine.Property{Name: name, Kind: contract.Sometimes, Doc: "it must hold in some state", State: machine.Predicate(goal)})
 }
 
 // ReachableStep claims that goal is true of some step.
 func (m *Model[S]) ReachableStep(name string, goal func(before, after *S) bool) {
-	m.definition().AddProperty(machine.Property{Property: contract.Property{Name: name, Kind: contract.Sometimes, Doc: "it must hold of some step"}, Step: machine.Relation(goal)})
+	m.definition().AddProperty(machine.Property{Name: name, Kind: contract.Sometimes, Doc: "it must hold of some step", Step: machine.Relation(goal)})
 }
 
 // Eventually claims that every fair behaviour reaches goal.

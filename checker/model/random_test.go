@@ -231,7 +231,7 @@ func newRandomModel(seed uint64) *randomModel {
 		return all
 	}
 	for range 1 + r.IntN(2) {
-		m.initial = append(m.initial, plainState{data: data{List: []int{r.IntN(2), 0}, Table: map[int][]int{}, Flags: map[int]bool{}}, lossy: r.IntN(2) == 0, duplicating: r.IntN(3) == 0, fifo: r.IntN(2) == 0})
+		m.initial = append(m.initial, plainState{List: []int{r.IntN(2), 0}, Table: map[int][]int{}, Flags: map[int]bool{}, lossy: r.IntN(2) == 0, duplicating: r.IntN(3) == 0, fifo: r.IntN(2) == 0})
 	}
 	for range 1 + r.IntN(3) {
 		m.actions = append(m.actions, randomAction{some(0, 2, 5), randomFunction(r, kinds, 1+r.IntN(2), 5), r.IntN(2) == 0, r.IntN(3)})

@@ -61,7 +61,7 @@ type randomAuction struct {
 func newRandomAuction(r *rand.Rand, rewrite string) *randomAuction {
 	coin, phase := func() bool { return r.IntN(2) == 0 }, func() int8 { return int8(r.IntN(3)) }
 	a := &randomAuction{
-		style:  style{valueMap: coin(), earlyReturn: coin(), choice: coin(), actors: coin(), monitor: coin(), symmetric: coin()},
+		valueMap: coin(), earlyReturn: coin(), choice: coin(), actors: coin(), monitor: coin(), symmetric: coin(),
 		bidsIn: -1, refusesIn: int8(r.IntN(4)), forbidden: [2]int8{phase(), phase()},
 		claim: []string{"agreement", "steps", "progress", "ends"}[r.IntN(4)], fifo: coin(), strong: coin(), resets: coin(), byID: coin(),
 	}

@@ -18,7 +18,7 @@ type Derived struct {
 
 // Settings parses constants that are given as NAME=VALUE, separated by spaces.
 func Settings(text string) (list []Setting) {
-	for _, s := range strings.Fields(text) {
+	for s := range strings.FieldsSeq(text) {
 		name, value, _ := strings.Cut(s, "=")
 		list = append(list, Setting{Name: name, Value: value})
 	}

@@ -265,7 +265,7 @@ func newSimulation(spec *explore.Erased, opt Options) (*simulation, error) {
 	}
 	for _, p := range info.Properties {
 		run.result.Properties = append(run.result.Properties, Property{
-			PropertyResult: report.PropertyResult{Name: p.Name, Kind: p.Kind.String(), Restates: p.Restates, Verdict: "open"},
+			Name: p.Name, Kind: p.Kind.String(), Restates: p.Restates, Verdict: "open",
 		})
 	}
 	run.sketches = &sync.Pool{New: func() any { return new(sketch) }}

@@ -44,7 +44,7 @@ func TestNoWrongAnswers(t *testing.T) {
 
 func fields(text string) []string {
 	var list []string
-	for _, f := range bytes.Fields([]byte(text)) {
+	for f := range bytes.FieldsSeq([]byte(text)) {
 		list = append(list, string(f))
 	}
 	return list

@@ -200,7 +200,7 @@ func TestHelp(t *testing.T) {
 		if cmd.Runnable() {
 			assert.NotEmpty(t, cmd.Example, "%s has no example", cmd.CommandPath())
 		}
-		for _, line := range strings.Split(cmd.Example, "\n") {
+		for line := range strings.SplitSeq(cmd.Example, "\n") {
 			line, _, _ = strings.Cut(line, " | ") // ignore the rest of a pipeline
 			words := words(line)
 			if len(words) == 0 || words[0] != "quorate" {

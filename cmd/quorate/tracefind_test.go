@@ -70,7 +70,7 @@ func TestTraceCommandsTakeRecordings(t *testing.T) {
 		{"check -hidden 1 -hidden-at 9 GOOD", exitHolds, "does not apply to node 9"},
 	} {
 		args := []string{"trace"}
-		for _, arg := range strings.Fields(c.args) {
+		for arg := range strings.FieldsSeq(c.args) {
 			args = append(args, paths.Replace(arg))
 		}
 		code, stdout, stderr := quorate(args...)

@@ -78,7 +78,7 @@ func TestKafkaLogWithoutTrace(t *testing.T) {
 	text, err := os.ReadFile("../../traces/kafkalog/testdata/lines.log")
 	require.NoError(t, err)
 	var kept []string
-	for _, line := range strings.Split(string(text), "\n") {
+	for line := range strings.SplitSeq(string(text), "\n") {
 		if !strings.HasPrefix(line, "TRACE ") && !strings.HasPrefix(line, "DEBUG ") {
 			kept = append(kept, line)
 		}

@@ -36,8 +36,7 @@ var numbers = regexp.MustCompile(`[0-9a-f]*[0-9][0-9a-f]*`)
 
 // kindOf classifies a failure by its property, or by its message without numbers.
 func kindOf(broken error) string {
-	var v *sim.ViolationError
-	if errors.As(broken, &v) {
+	if v, ok := errors.AsType[*sim.ViolationError](broken); ok {
 		return v.Property
 	}
 	line, _, _ := strings.Cut(broken.Error(), "\n")

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/impl/fs"
@@ -106,9 +107,9 @@ func fromProperties(allowed []string, path, key string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("%s cannot be read as properties", path) // omit the parse error, which may quote a secret
 	}
-	for i := len(entries) - 1; i >= 0; i-- {
-		if entries[i].Key == key {
-			return entries[i].Value, nil
+	for _, entrie := range slices.Backward(entries) {
+		if entrie.Key == key {
+			return entrie.Value, nil
 		}
 	}
 	return "", fmt.Errorf("%s has no %s", path, key)

@@ -206,8 +206,8 @@ func (n *testNode) append(c *cluster, base Offset, epoch Epoch, control bool, va
 func (n *testNode) appendRecords(c *cluster, base Offset, epoch Epoch, control bool, records []testRecord) {
 	require.Equal(c.t, n.end(), base, "append not at the log end")
 	require.LessOrEqual(c.t, epoch, n.file.Epoch, "record of an epoch that is not durable")
-	b := testBatch{BatchInfo: BatchInfo{Base: base, End: base + Offset(len(records)), Epoch: epoch,
-		Control: control, Count: int64(len(records))}, records: records}
+	b := testBatch{Base: base, End: base + Offset(len(records)), Epoch: epoch,
+		Control: control, Count: int64(len(records)), records: records}
 	for _, r := range records {
 		b.raw = append(append(b.raw, byte(len(r.value))), r.value...)
 		b.Controls = append(b.Controls, r.summary())

@@ -1,5 +1,7 @@
 package core
 
+import "slices"
+
 // logState is the core's view of the log: offsets and epochs, but no bytes. That is enough to compare logs, because an epoch
 // has one leader: two logs with a record of the same offset and epoch are equal up to that record.
 //
@@ -30,9 +32,9 @@ func (l *logState) lastEpoch() Epoch {
 
 // epochBefore returns the epoch of the record before an offset that is not below the log start.
 func (l *logState) epochBefore(offset Offset) Epoch {
-	for i := len(l.epochs) - 1; i >= 0; i-- {
-		if l.epochs[i].Start < offset {
-			return l.epochs[i].Epoch
+	for _, e := range slices.Backward(l.epochs) {
+		if e.Start < offset {
+			return e.Epoch
 		}
 	}
 	return l.startEpoch()

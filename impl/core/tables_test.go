@@ -37,7 +37,7 @@ func TestMajorityOffset(t *testing.T) {
 			ends[i] = Offset(rng.IntN(6)) - 1
 		}
 		want := UnknownOffset
-		for o := Offset(0); o < 6; o++ {
+		for o := range Offset(6) {
 			n := 0
 			for _, e := range ends {
 				if e >= o {

@@ -72,7 +72,7 @@ func TestStartIsLoggedBeforeAnyRole(t *testing.T) {
 func TestEarlyRolesAreLoggedInOrder(t *testing.T) {
 	var log strings.Builder
 	roles := &roleLog{log: slog.New(slog.NewTextHandler(&log, nil))}
-	become := func(role core.Role) { roles.add(node.State{State: core.State{Role: role}}) }
+	become := func(role core.Role) { roles.add(node.State{Role: role}) }
 	become(core.Resigned)
 	become(core.Candidate)
 	require.Empty(t, log.String())

@@ -8,9 +8,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/internal/crashtest"
-	"github.com/stretchr/testify/require"
 
 	"github.com/quorate/quorate/internal/shared/testlevel"
 )
@@ -29,7 +30,7 @@ func crashCase(name string, cfg Config, before, do steps) crashtest.Case[used] {
 	return crashtest.Case[used]{
 		Name: name,
 		Before: func(t testing.TB, d *fs.Double) (used, error) {
-			u := used{model: model{saved: noElection, saving: noElection}}
+			u := used{saved: noElection, saving: noElection}
 			if before == nil { // start without even the log's directory
 				return u, nil
 			}

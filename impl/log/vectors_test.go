@@ -20,7 +20,7 @@ func unhex(t testing.TB, s string) []byte {
 	var digits strings.Builder
 	for line := range strings.Lines(s) {
 		line, _, _ = strings.Cut(line, "#")
-		for _, f := range strings.Fields(line) {
+		for f := range strings.FieldsSeq(line) {
 			digits.WriteString(f)
 		}
 	}

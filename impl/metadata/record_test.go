@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // The expected bytes follow the published layout: frame version, type and version as unsigned varints, then an
@@ -21,7 +20,7 @@ func TestRecordLayout(t *testing.T) {
 		text   string
 	}{
 		{
-			ConfigRecord{2, "foo", "segment.ms", kmsg.StringPtr("7")},
+			ConfigRecord{2, "foo", "segment.ms", new("7")},
 			[]byte("\x01\x04\x00" + "\x02" + "\x04foo" + "\x0bsegment.ms" + "\x027" + "\x00"),
 			`{"type":"CONFIG_RECORD","version":0,"data":{"resourceType":2,"resourceName":"foo","name":"segment.ms","value":"7"}}`,
 		},
@@ -80,7 +79,7 @@ func TestRecordLayout(t *testing.T) {
 }
 
 func FuzzDecode(f *testing.F) {
-	f.Add(ConfigRecord{2, "foo", "segment.ms", kmsg.StringPtr("7")}.Append(nil))
+	f.Add(ConfigRecord{2, "foo", "segment.ms", new("7")}.Append(nil))
 	f.Add(ConfigRecord{4, "", "x", nil}.Append(nil))
 	f.Add([]byte("\x01\x0c\x00\x11metadata.version\x00\x19\x00"))
 	f.Add(AppendClusterID(AppendFrame(nil, 1, 1), "c")[3:])

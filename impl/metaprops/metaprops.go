@@ -218,7 +218,7 @@ func Load(fsys fs.FS, dirs []string) (Set, error) {
 	var s Set
 	var errs []error
 	for _, dir := range dirs {
-		d := Dir{Path: dir, Properties: Properties{NodeID: NoNode}}
+		d := Dir{Path: dir, NodeID: NoNode}
 		switch p, err := Read(fsys, dir); {
 		case err == nil:
 			d.Properties, d.Formatted = p, true

@@ -3,10 +3,11 @@ package metaprops
 import (
 	"testing"
 
-	"github.com/quorate/quorate/impl/fs"
-	"github.com/quorate/quorate/impl/properties"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/impl/fs"
+	"github.com/quorate/quorate/impl/properties"
 )
 
 // ggs is "GGS06qO7SJ2O-HutgVQQSw" in base64url: GGS0 is 000110 000110 010010 110100, so
@@ -73,7 +74,7 @@ func TestCheck(t *testing.T) {
 	other := ggs
 	other[0]++
 	dir := func(path string, cluster string, node int32, id DirectoryID) Dir {
-		return Dir{Path: path, Properties: Properties{Version: 1, ClusterID: cluster, NodeID: node, Directory: id}, Formatted: true}
+		return Dir{Path: path, Version: 1, ClusterID: cluster, NodeID: node, Directory: id, Formatted: true}
 	}
 	for _, c := range []struct {
 		dirs    []Dir
@@ -107,7 +108,7 @@ func TestLoad(t *testing.T) {
 	require.NoError(t, Write(d, "b", p))
 	s, err := Load(d, []string{"a", "b", "missing"})
 	require.NoError(t, err)
-	require.Equal(t, []Dir{{Path: "a", Properties: Properties{NodeID: NoNode}}, {Path: "b", Properties: p, Formatted: true}, {Path: "missing", Properties: Properties{NodeID: NoNode}}}, s.Dirs)
+	require.Equal(t, []Dir{{Path: "a", NodeID: NoNode}, {Path: "b", Properties: p, Formatted: true}, {Path: "missing", NodeID: NoNode}}, s.Dirs)
 	require.Equal(t, "c", s.ClusterID())
 	require.Empty(t, Set{}.ClusterID())
 	require.NoError(t, fs.WriteFile(d, "a/"+FileName, []byte("version=9")))

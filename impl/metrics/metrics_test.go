@@ -28,9 +28,8 @@ var (
 func at(ms int) time.Time { return t0.Add(time.Duration(ms) * time.Millisecond) }
 
 func state(role core.Role, epoch core.Epoch, leader core.ReplicaID, hw, end core.Offset) node.State {
-	return node.State{ID: 1, Incarnation: 4, State: core.State{
-		Role: role, Epoch: epoch, Leader: leader, Voted: core.NoKey, HighWatermark: hw, LogEnd: end, LastEpoch: epoch,
-	}}
+	return node.State{ID: 1, Incarnation: 4,
+		Role: role, Epoch: epoch, Leader: leader, Voted: core.NoKey, HighWatermark: hw, LogEnd: end, LastEpoch: epoch}
 }
 
 // tracker returns a Tracker with a clock that the test controls.

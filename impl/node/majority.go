@@ -100,7 +100,7 @@ func votersAfter(r *core.Replica, in *core.Input, now core.Ticks) []core.Progres
 func (n *Node) probeLive(ctx context.Context, key core.ReplicaKey) chan struct{} {
 	answered := make(chan struct{})
 	go func() {
-		p := leaderless.Peer{Voter: leaderless.Voter{Key: key, Addr: n.addresses.Likeliest(key.ID)}}
+		p := leaderless.Peer{Key: key, Addr: n.addresses.Likeliest(key.ID)}
 		if n.probePeer(ctx, &p) != nil {
 			return
 		}

@@ -66,7 +66,7 @@ func (r *replica) readAside(files []asideFile) error {
 		cuts = append(cuts, log.EpochStart{Epoch: -1, StartOffset: f.offset})
 		part := parts[f.run]
 		if part == nil {
-			part = &replica{fsys: r.fsys, election: r.election, intact: intact{zero: r.zero, sizes: map[int64]int64{}}}
+			part = &replica{fsys: r.fsys, election: r.election, zero: r.zero, sizes: map[int64]int64{}}
 			parts[f.run], r.cutOff = part, append(r.cutOff, part)
 		}
 		var err error

@@ -62,8 +62,8 @@ func (id *machineID) add(v reflect.Value) {
 	case reflect.Interface:
 		id.add(v.Elem())
 	case reflect.Struct:
-		for i := range v.NumField() {
-			id.add(v.Field(i))
+		for _, field := range v.Fields() {
+			id.add(field)
 		}
 	default:
 		id.fields += fmt.Sprintln(v)

@@ -31,8 +31,7 @@ func TestSlowLinksFindStarvation(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			for seed := uint64(1); seed <= 12; seed++ {
 				_, err := Run(Config{Seed: seed, Snapshots: true, SlowLinks: true, Pauses: seed%2 == 0, tune: remove}, Sinks{})
-				var violation *ViolationError
-				if errors.As(err, &violation) {
+				if violation, ok := errors.AsType[*ViolationError](err); ok {
 					t.Log(err)
 					require.Contains(t, []string{"CatchUp", "Progress"}, violation.Property)
 					return

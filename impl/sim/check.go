@@ -264,8 +264,8 @@ func (c *checker) observeLeader(h *history, e *event.Event) error {
 			break
 		}
 	}
-	for i := len(c.committed) - 1; i >= 0; i-- {
-		if b := c.committed[i]; b.epoch < epoch {
+	for _, b := range slices.Backward(c.committed) {
+		if b.epoch < epoch {
 			return c.complete(h, b, epoch)
 		}
 	}

@@ -36,7 +36,7 @@ func Receive(fsys fs.FS, dir string, id ID, source int32) (*Partial, error) {
 	if err != nil {
 		return nil, fmt.Errorf("receive snapshot %s: %w", id, err)
 	}
-	p := &Partial{part: part{fsys: fsys, dir: dir, id: id, name: path.Join(dir, id.partName(fromPart(source)))}}
+	p := &Partial{fsys: fsys, dir: dir, id: id, name: path.Join(dir, id.partName(fromPart(source)))}
 	found := false
 	for _, name := range names {
 		_, who, k := parse(name)

@@ -8,9 +8,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/quorate/quorate/impl/fs"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/impl/fs"
 )
 
 // unhex decodes hexadecimal text, ignoring white space and # comments. It computes the batch lengths and checksums,
@@ -22,7 +23,7 @@ func unhex(t testing.TB, s string) []byte {
 		var digits strings.Builder
 		for line := range strings.Lines(batch) {
 			line, _, _ = strings.Cut(line, "#")
-			for _, f := range strings.Fields(line) {
+			for f := range strings.FieldsSeq(line) {
 				digits.WriteString(strings.NewReplacer("LLLLLLLL", "00000000", "CCCCCCCC", "00000000").Replace(f))
 			}
 		}

@@ -53,7 +53,7 @@ func Replace(fsys fs.FS, dir string, id ID, lastTimestamp int64, voters ...log.C
 	if err := id.check(); err != nil {
 		return nil, err
 	}
-	w := &Writer{part: part{fsys: fsys, dir: dir, id: id, name: path.Join(dir, id.partName(localPart))}, timestamp: lastTimestamp}
+	w := &Writer{fsys: fsys, dir: dir, id: id, name: path.Join(dir, id.partName(localPart)), timestamp: lastTimestamp}
 	var err error
 	if w.file, err = fsys.Create(w.name); err != nil {
 		return nil, fmt.Errorf("create %s: %w", w.name, err)

@@ -3,6 +3,7 @@ package ssl
 import (
 	"encoding/asn1"
 	"encoding/hex"
+	"slices"
 	"strings"
 )
 
@@ -21,9 +22,9 @@ func DistinguishedName(der []byte) string {
 		return ""
 	}
 	var all []string
-	for i := len(name) - 1; i >= 0; i-- {
+	for _, n := range slices.Backward(name) {
 		var one []string
-		for rest := name[i].Bytes; len(rest) > 0; {
+		for rest := n.Bytes; len(rest) > 0; {
 			var pair struct {
 				Type  asn1.ObjectIdentifier
 				Value asn1.RawValue

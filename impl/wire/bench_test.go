@@ -19,7 +19,7 @@ func BenchmarkFetchResponse(b *testing.B) {
 	}{{"1KiB", 1 << 10}, {"1MiB", 1 << 20}} {
 		c := testCodec()
 		m := fetchResponse(size.bytes)
-		e := Expect{Header: Header{API: Fetch, Version: 18}}
+		e := Expect{API: Fetch, Version: 18}
 		frame := c.AppendResponse(nil, e.Header, &m)
 		b.Run("encode/"+size.name, func(b *testing.B) {
 			b.ReportAllocs()

@@ -4,8 +4,9 @@ import (
 	"bytes"
 	"testing"
 
-	"github.com/quorate/quorate/impl/core"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/quorate/quorate/impl/core"
 )
 
 func FuzzFrame(f *testing.F) {
@@ -100,7 +101,7 @@ func fuzzResponse(f *testing.F, api API) {
 		if !c.Supported(api).has(version) {
 			return
 		}
-		e := Expect{Header: Header{API: api, Version: version}}
+		e := Expect{API: api, Version: version}
 		var m core.Message
 		code, err := c.ReadResponse(b, e, &m)
 		if err != nil || code != core.None {

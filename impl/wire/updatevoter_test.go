@@ -3,9 +3,10 @@ package wire
 import (
 	"testing"
 
-	"github.com/quorate/quorate/impl/core"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/quorate/quorate/impl/core"
 )
 
 // Each UpdateRaftVoter check produces the same response as on a Kafka leader.
@@ -19,7 +20,7 @@ func TestUpdateRaftVoter(t *testing.T) {
 		{"good", func(*kmsg.UpdateRaftVoterRequest, *core.State) {}, 0},
 		{"no cluster id", func(q *kmsg.UpdateRaftVoterRequest, s *core.State) { q.ClusterID = nil }, 0},
 		{"cluster id", func(q *kmsg.UpdateRaftVoterRequest, s *core.State) {
-			q.ClusterID, q.CurrentLeaderEpoch = kmsg.StringPtr("other"), 0
+			q.ClusterID, q.CurrentLeaderEpoch = new("other"), 0
 		}, 104},
 		{"earlier epoch", func(q *kmsg.UpdateRaftVoterRequest, s *core.State) { q.CurrentLeaderEpoch, s.Role = 6, core.Follower }, 74},
 		{"later epoch", func(q *kmsg.UpdateRaftVoterRequest, s *core.State) { q.CurrentLeaderEpoch, s.Role = 8, core.Follower }, 75},
@@ -41,7 +42,7 @@ func TestUpdateRaftVoter(t *testing.T) {
 		{"no voter", func(q *kmsg.UpdateRaftVoterRequest, s *core.State) { q.VoterID = 5 }, 127},
 	} {
 		q, s := kmsg.NewPtrUpdateRaftVoterRequest(), leads
-		q.ClusterID, q.CurrentLeaderEpoch, q.VoterID, q.VoterDirectoryID = kmsg.StringPtr("c"), 7, 2, [16]byte{1}
+		q.ClusterID, q.CurrentLeaderEpoch, q.VoterID, q.VoterDirectoryID = new("c"), 7, 2, [16]byte{1}
 		q.Listeners = []kmsg.UpdateRaftVoterRequestListener{{Name: "X", Host: "h2", Port: 92}}
 		q.KRaftVersionFeature.MaxSupportedVersion = 1
 		c.change(q, &s)

@@ -4,8 +4,9 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/quorate/quorate/impl/core"
 	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/impl/core"
 )
 
 // variantsOf returns a body with each byte changed, removed or repeated, and cut at each length.
@@ -44,7 +45,7 @@ func TestUsualFetchResponse(t *testing.T) {
 	var told []any
 	c := &Codec{Endpoints: map[core.ReplicaID]Endpoint{1: {"host", 2}}}
 	c.Told = func(id core.ReplicaID, e Endpoint) { told = []any{id, e} }
-	expect := Expect{Header: Header{API: Fetch, Version: 18}, Offset: 5}
+	expect := Expect{API: Fetch, Version: 18, Offset: 5}
 	for _, records := range [][]byte{nil, make([]byte, 130)} {
 		sent := core.Message{Leader: 1, Epoch: 3, HighWatermark: 4, Diverging: core.NoEpochEnd, Records: records}
 		usual := c.appendFetchResponse(nil, 18, &sent)

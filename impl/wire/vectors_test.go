@@ -5,9 +5,10 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/quorate/quorate/impl/core"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/quorate/quorate/impl/core"
 )
 
 // layout builds expected bytes from Kafka's protocol guide and message definitions
@@ -488,7 +489,7 @@ func TestRefusalVectors(t *testing.T) {
 		l := responseLayout(true)
 		fill(l)
 		l.tags(0)
-		have := c.AppendRefusal(nil, &Request{Header: Header{API: api, Version: c.Supported(api).Max, Correlation: 7}}, 31)
+		have := c.AppendRefusal(nil, &Request{API: api, Version: c.Supported(api).Max, Correlation: 7}, 31)
 		require.Equal(t, l.framed(), have, "API %d", api)
 	}
 	// A request for another partition gets a partition-level error.
@@ -509,7 +510,7 @@ func TestRefusalVectors(t *testing.T) {
 	l.tags(0)
 	l.tags(0)
 	l.tags(0)
-	req := &Request{Header: Header{API: FetchSnapshot, Version: 1, Correlation: 7}, topic: "other", partition: 6}
+	req := &Request{API: FetchSnapshot, Version: 1, Correlation: 7, topic: "other", partition: 6}
 	require.Equal(t, l.framed(), c.AppendRefusal(nil, req, unknownTopicOrPartition))
 }
 

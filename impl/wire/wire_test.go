@@ -10,9 +10,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/quorate/quorate/impl/core"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/quorate/quorate/impl/core"
 )
 
 var (
@@ -55,7 +56,7 @@ func TestVoteRequestBytes(t *testing.T) {
 
 	var req Request
 	require.NoError(t, testCodec().ReadRequest(body, &req))
-	require.Equal(t, Request{Header: Header{API: Vote, Version: 2, Correlation: 7, ClientID: "ab"}, StatedClusterID: "c", Message: m}, req)
+	require.Equal(t, Request{API: Vote, Version: 2, Correlation: 7, ClientID: "ab", StatedClusterID: "c", Message: m}, req)
 }
 
 func TestFetchRequestBytes(t *testing.T) {
@@ -183,7 +184,7 @@ func TestRoundTrip(t *testing.T) {
 		m.Response, m.From, m.To = true, core.NoKey, core.NoKey
 		v := c.Supported(apis[m.Kind])
 		for version := v.Min; version <= v.Max; version++ {
-			e := Expect{Header: Header{API: apis[m.Kind], Version: version, Correlation: 12}, PreVote: m.PreVote, Read: m.Read, Offset: m.Offset}
+			e := Expect{API: apis[m.Kind], Version: version, Correlation: 12, PreVote: m.PreVote, Read: m.Read, Offset: m.Offset}
 			frame := c.AppendResponse(nil, e.Header, &m)
 			inner, err := ReadFrame(bytes.NewReader(frame), e.Limit(), nil)
 			require.NoError(t, err)
@@ -200,7 +201,7 @@ func TestRoundTrip(t *testing.T) {
 func TestResponseEpochs(t *testing.T) {
 	c := testCodec()
 	for _, m := range responses() {
-		e := Expect{Header: Header{API: apis[m.Kind], Version: c.Supported(apis[m.Kind]).Max}}
+		e := Expect{API: apis[m.Kind], Version: c.Supported(apis[m.Kind]).Max}
 		for epoch, fine := range map[core.Epoch]bool{core.MaxEpoch: true, math.MaxInt32: false, -1: false} {
 			m.Epoch = epoch
 			var have core.Message
@@ -348,7 +349,7 @@ func TestApiVersions(t *testing.T) {
 		return req.Refused
 	}
 	require.Equal(t, core.InvalidRequest, read())
-	one.ClusterID = kmsg.StringPtr("c")
+	one.ClusterID = new("c")
 	require.Equal(t, core.None, read())
 
 	// An unknown version is answered with version 0.

@@ -13,13 +13,13 @@ import (
 
 // applyAll lets a node apply the batches with some numbers, which have a given size. One of them is wrong.
 func applyAll(s *Stream, node int32, from, to, size, wrong int64) {
-	s.Take(&segments.Item{Node: node, Entry: event.Entry{Replica: &event.Replica{Committed: size * to}}})
+	s.Take(&segments.Item{Node: node, Replica: &event.Replica{Committed: size * to}})
 	for i := from; i < to; i++ {
 		apply := &calls.Event{Action: calls.Apply, Base: size * i, End: size * (i + 1), Epoch: 1, Batch: 7}
 		if i == wrong {
 			apply.Batch++
 		}
-		s.Take(&segments.Item{Node: node, Entry: event.Entry{Call: apply}})
+		s.Take(&segments.Item{Node: node, Call: apply})
 	}
 }
 

@@ -172,10 +172,9 @@ func TestBinaryReaderRefuses(t *testing.T) {
 		damaged := append([]byte(nil), b...)
 		damaged[i] ^= 0x80
 		got, _, err := readAll(t, string(damaged), "x")
-		var where *ndjson.FileError
 		if err == nil {
 			require.LessOrEqual(t, len(got), 3)
-		} else if !errors.As(err, &where) {
+		} else if _, ok := errors.AsType[*ndjson.FileError](err); !ok {
 			t.Errorf("byte %d: %v", i, err)
 		}
 	}

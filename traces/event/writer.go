@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 )
 
 // Writer writes the events of one node as JSON lines. It buffers lines until Flush, which
@@ -82,8 +83,8 @@ func (w *Writer) resume(f *os.File) error {
 			w.seq.inc, w.seq.tornInc, w.seq.torn = last.Inc, last.Inc, len(torn) == 0
 		}
 		if found || whole {
-			for i := len(torn) - 1; i >= 0; i-- {
-				if err := w.seq.tear(torn[i]); err != nil {
+			for _, t := range slices.Backward(torn) {
+				if err := w.seq.tear(t); err != nil {
 					return fmt.Errorf("cannot append to the trace: %w", err)
 				}
 			}

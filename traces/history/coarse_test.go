@@ -88,7 +88,7 @@ func randomCalls(r *rand.Rand, isLog bool) (calls []call) {
 		now := 100 + r.Int64N(20)
 		for range 1 + r.IntN(4) {
 			end := now + 2 + r.Int64N(30)
-			c := call{ObjectOp: linear.ObjectOp{Client: client, Call: now / tick, Return: end / tick}, effect: now + 1 + r.Int64N(end-now-1)}
+			c := call{Client: client, Call: now / tick, Return: end / tick, effect: now + 1 + r.Int64N(end-now-1)}
 			c.Kind, c.Value = linear.KeyValueKind(r.IntN(2)), fmt.Sprint("v", len(calls))
 			if !isLog {
 				c.Key, c.Kind = fmt.Sprint(r.IntN(keys)), linear.KeyValueKind([]int{0, 0, 0, 1, 1, 1, 2, 3}[r.IntN(8)])

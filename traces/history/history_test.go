@@ -19,7 +19,7 @@ import (
 // fail or have unknown outcomes during leader changes.
 func simulate(seed uint64, n int) (*History, []Record) {
 	r := rand.New(rand.NewPCG(seed, 3))
-	h := &History{Header: Header{Run: fmt.Sprintf("seed %d", seed), Clock: "tick"}}
+	h := &History{Run: fmt.Sprintf("seed %d", seed), Clock: "tick"}
 	var log []Record
 	last := ""
 	busy := make([]int64, 8)

@@ -25,7 +25,7 @@ func TestIdleQuorum(t *testing.T) {
 		if i%700 == 5 {
 			continue // lost
 		}
-		r := &request{when: 10*i + 2, done: true, answers: []*recorded{{Event: event.Event{Send: []event.Message{answer}}}}}
+		r := &request{when: 10*i + 2, done: true, answers: []*recorded{{Send: []event.Message{answer}}}}
 		received = append(received, r)
 		want[s] = r
 		if i%900 != 7 { // sometimes the response is lost
@@ -69,7 +69,7 @@ func TestPairingAfterFailures(t *testing.T) {
 			s := &sentRequest{after: stamp(0), failed: c == fetch && (i < 8 || random.IntN(150) == 0)}
 			sent[c] = append(sent[c], s)
 			if !s.failed || i >= 8 && random.IntN(2) == 0 {
-				want[s] = &request{when: stamp(ahead), done: true, answers: []*recorded{{Event: event.Event{Send: []event.Message{answer}}}}}
+				want[s] = &request{when: stamp(ahead), done: true, answers: []*recorded{{Send: []event.Message{answer}}}}
 				got[c] = append(got[c], want[s])
 			}
 			if s.failed {

@@ -26,7 +26,7 @@ func Module() *module.Module {
 		},
 		Rename: func(*Spec, string) {}, // the name is derived from the constants
 		Mutations: []module.Mutated[bool]{{
-			Mutation: module.Mutation{ID: "vote-twice", Title: "a server votes more than once in a term", Source: "a common slip", Model: "elect3_2", Property: "OneLeaderPerTerm", Steps: 8},
+			ID: "vote-twice", Title: "a server votes more than once in a term", Source: "a common slip", Model: "elect3_2", Property: "OneLeaderPerTerm", Steps: 8,
 			Override: func(twice *bool) { *twice = true },
 		}},
 		New: func(m *Spec, twice *bool, _ module.Drop) module.Subject {

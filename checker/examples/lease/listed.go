@@ -28,7 +28,7 @@ func Module() *module.Module {
 		},
 		Rename: func(m *model, _ string) { m.name = fmt.Sprintf("lease%d_%d", m.clients, m.tokens) },
 		Mutations: []module.Mutated[Spec]{{
-			Mutation: module.Mutation{ID: "no-fencing", Title: "storage takes writes with old tokens", Source: "docs/low-level-api.md", Model: "lease", Property: "NoStaleWrite", Steps: 5},
+			ID: "no-fencing", Title: "storage takes writes with old tokens", Source: "docs/low-level-api.md", Model: "lease", Property: "NoStaleWrite", Steps: 5,
 			Override: func(s *Spec) { s.NoFencing = true },
 		}},
 		New: func(m *model, s *Spec, _ module.Drop) module.Subject {

@@ -113,7 +113,7 @@ func TestTupleKeepsMessagesSorted(t *testing.T) {
 	u.remove(tupleNet, 5, 4)
 	u.remove(tupleNet, 4, 0)
 	assert.Equal(t, []uint32{2, 5, 7, 0, 0, 0}, u[tupleNet:tupleGhost])
-	for b := contract.Budget(0); b < contract.MaxBudgets; b++ {
+	for b := range contract.Budget(contract.MaxBudgets) {
 		u.spend(b)
 		u.spend(b)
 		assert.EqualValues(t, 2, u.budget(b))

@@ -40,8 +40,8 @@ func (l *byteLayout) add(t reflect.Type, at uintptr, name string) {
 				l.padding = append(l.padding, at+end)
 			}
 		}
-		for i := range t.NumField() {
-			if f := t.Field(i); f.Name != "_" { // assignments need not copy blank fields
+		for f := range t.Fields() {
+			if f.Name != "_" { // assignments need not copy blank fields
 				padTo(f.Offset)
 				l.add(f.Type, at+f.Offset, name+"."+f.Name)
 				end += f.Type.Size()

@@ -175,7 +175,7 @@ func (r *replay) search(ctx context.Context, w *Walker, property, incidental int
 	waiting := make([][]*replayNode, len(r.waypoints))
 	w.Begin()
 	for _, c := range w.Children {
-		waiting[0] = append(waiting[0], &replayNode{headway: headway{state: *store.As[Tuple](c.State)}, edge: c.Edge})
+		waiting[0] = append(waiting[0], &replayNode{state: *store.As[Tuple](c.State), edge: c.Edge})
 	}
 	for passed := 0; passed >= 0 && len(seen) < maxReplayStates && ctx.Err() == nil; {
 		if len(waiting[passed]) == 0 {

@@ -80,11 +80,11 @@ func (y *symmetricRelay) PermuteGhost(p contract.Perm, g *sample.RelayG) sample.
 func SymmetricRelays() iter.Seq2[string, contract.System[sample.RelayR, sample.RelayM, sample.RelayG]] {
 	all := [][]uint8{{0, 1, 2}}
 	return func(yield func(string, contract.System[sample.RelayR, sample.RelayM, sample.RelayG]) bool) {
-		_ = yield("two", &symmetricRelay{groups: [][]uint8{{1, 0}}, Relay: sample.Relay{Processes: 2, InFlight: 2, MaxSeq: 2, Budgets: [4]uint8{0, 1, 1, 1}}}) &&
-			yield("three", &symmetricRelay{groups: all, Relay: sample.Relay{Processes: 3, InFlight: 2, MaxSeq: 1}}) &&
-			yield("pinged", &symmetricRelay{groups: all, pinger: true, Relay: sample.Relay{Processes: 3, InFlight: 1, MaxSeq: 1, Budgets: [4]uint8{0, 0, 1, 0}}}) &&
-			yield("some", &symmetricRelay{groups: [][]uint8{{0}, {1, 2}}, Relay: sample.Relay{Processes: 3, Conn: true, InFlight: 2, MaxSeq: 1}}) &&
-			yield("none", &symmetricRelay{Relay: sample.Relay{Processes: 3, InFlight: 1, MaxSeq: 1, Budgets: [4]uint8{0, 0, 1, 1}}}) &&
-			yield("mutated", &symmetricRelay{groups: [][]uint8{{0, 1}}, Relay: sample.Relay{Processes: 2, CountTwice: true, InFlight: 2, MaxSeq: 1, Budgets: [4]uint8{0, 1, 0, 0}}})
+		_ = yield("two", &symmetricRelay{groups: [][]uint8{{1, 0}}, Processes: 2, InFlight: 2, MaxSeq: 2, Budgets: [4]uint8{0, 1, 1, 1}}) &&
+			yield("three", &symmetricRelay{groups: all, Processes: 3, InFlight: 2, MaxSeq: 1}) &&
+			yield("pinged", &symmetricRelay{groups: all, pinger: true, Processes: 3, InFlight: 1, MaxSeq: 1, Budgets: [4]uint8{0, 0, 1, 0}}) &&
+			yield("some", &symmetricRelay{groups: [][]uint8{{0}, {1, 2}}, Processes: 3, Conn: true, InFlight: 2, MaxSeq: 1}) &&
+			yield("none", &symmetricRelay{Processes: 3, InFlight: 1, MaxSeq: 1, Budgets: [4]uint8{0, 0, 1, 1}}) &&
+			yield("mutated", &symmetricRelay{groups: [][]uint8{{0, 1}}, Processes: 2, CountTwice: true, InFlight: 2, MaxSeq: 1, Budgets: [4]uint8{0, 1, 0, 0}})
 	}
 }

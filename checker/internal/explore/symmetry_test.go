@@ -39,7 +39,7 @@ func TestForgottenFieldIsFound(t *testing.T) {
 	for _, field := range []string{"waiting", "heard", "source", "ghost"} {
 		sys := &symmetricRelay{
 			groups: [][]uint8{{0, 1}}, forget: field,
-			Relay: sample.Relay{Processes: 2, InFlight: 2, MaxSeq: 2},
+			Processes: 2, InFlight: 2, MaxSeq: 2,
 		}
 		_, err := VerifySymmetry(sys, 10_000)
 		assert.Error(t, err, field)
@@ -141,7 +141,7 @@ func asFlat(t *testing.T, sys contract.System[sample.RelayR, sample.RelayM, samp
 }
 
 func TestContentOrder(t *testing.T) {
-	sys := &symmetricRelay{groups: [][]uint8{{0, 1}}, Relay: sample.Relay{Processes: 2, InFlight: 2, MaxSeq: 2}}
+	sys := &symmetricRelay{groups: [][]uint8{{0, 1}}, Processes: 2, InFlight: 2, MaxSeq: 2}
 	reduced, err := Interned(contract.System[sample.RelayR, sample.RelayM, sample.RelayG](sys)).(*interned).reduced()
 	require.NoError(t, err)
 	s := reduced.Original.(*interned)

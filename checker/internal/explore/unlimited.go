@@ -171,7 +171,7 @@ func (w *tupleWorker) afterSending(out *Sink[Tuple], network []uint32, messages 
 
 // beginListed emits the steps that begin with transition e of process i. The network replaces the messages of t.
 func (w *tupleWorker) beginListed(out *Sink[Tuple], t *Tuple, network []uint32, i int, e *transition, message uint32) {
-	w.stack[0] = partialStep{frame: frame{t: *t}, process: i, instance: e.instance(), message: message, kept: e.flags&flagKeep != 0}
+	w.stack[0] = partialStep{t: *t, process: i, instance: e.instance(), message: message, kept: e.flags&flagKeep != 0}
 	w.takeListed(out, 0, network, e)
 }
 

@@ -157,7 +157,7 @@ func (m *Automaton) Build(p *Phrase, negated bool, atom func(*Phrase) int) int {
 		return eventually(join(formula{kind: formulaAnd, a: sub(1), b: n}), p.Parts[1].Text)
 	case "then":
 		n := -1
-		for i := len(p.Parts) - 1; i >= 0; i-- {
+		for i, v := range slices.Backward(p.Parts) {
 			here := sub(i)
 			if n >= 0 {
 				here = join(formula{kind: formulaAnd, a: here, b: join(formula{kind: formulaNext, a: n})})
@@ -166,7 +166,7 @@ func (m *Automaton) Build(p *Phrase, negated bool, atom func(*Phrase) int) int {
 			if h := p.Holding[i]; h != nil {
 				holding = m.Build(h, negated, atom)
 			}
-			n = join(formula{kind: formulaUntil, a: holding, b: here, text: p.Parts[i].Text})
+			n = join(formula{kind: formulaUntil, a: holding, b: here, text: v.Text})
 		}
 		return n
 	}

@@ -60,13 +60,13 @@ func (d *Definition) AddRefinement(abstract *Definition, mapping func(to, from S
 		return orbits
 	})
 	d.AddProperty(Property{
-		Property: contract.Property{Name: name + " initially", Doc: "each initial state maps to an initial state of " + abstract.name},
+		Name: name + " initially", Doc: "each initial state maps to an initial state of " + abstract.name,
 		State: func(s State) bool {
 			return len(wrong()) == 0 || !wrong()[d.orbitOf(d.Encode(s))]
 		},
 	})
 	d.AddProperty(Property{
-		Property: contract.Property{Name: name, Kind: contract.Always, Doc: "each step maps to a step of " + abstract.name + ", or to no change"},
+		Name: name, Kind: contract.Always, Doc: "each step maps to a step of " + abstract.name + ", or to no change",
 		Step: func(before, after State) bool {
 			w, ok := abstract.workers.Get().(*Worker)
 			if !ok {

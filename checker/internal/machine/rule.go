@@ -225,5 +225,5 @@ func (r *Rule) AddStepProperty(name string, kind contract.PropertyKind, holds an
 	if kind == contract.Sometimes {
 		doc = "it must hold of some step of "
 	}
-	r.owner.AddProperty(Property{Property: contract.Property{Name: name, Kind: kind, Doc: doc + r.name}, rule: r, ofRule: f})
+	r.owner.AddProperty(Property{Name: name, Kind: kind, Doc: doc + r.name, rule: r, ofRule: f})
 }

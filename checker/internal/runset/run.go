@@ -121,10 +121,11 @@ func (w *runWriter) finish() (*run, error) {
 	if err := w.out.Flush(); err != nil {
 		return nil, named("write", w.path, err)
 	}
-	return &run{path: w.path, f: w.f, first: w.first, Run: Run{
+	return &run{
+		path: w.path, f: w.f, first: w.first,
 		File: filepath.Base(w.path), Keys: w.keys, Checksum: sum,
 		Bytes: int64(len(w.first))*pageSize + int64(len(index)),
-	}}, nil
+	}, nil
 }
 
 // openRun reads the index of a run and validates it against the manifest.

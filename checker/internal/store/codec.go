@@ -175,9 +175,9 @@ func PackableType(t reflect.Type) error {
 	case reflect.Array:
 		return PackableType(t.Elem())
 	case reflect.Struct:
-		for i := range t.NumField() {
-			if err := PackableType(t.Field(i).Type); err != nil {
-				return fmt.Errorf("field %s: %w", t.Field(i).Name, err)
+		for field := range t.Fields() {
+			if err := PackableType(field.Type); err != nil {
+				return fmt.Errorf("field %s: %w", field.Name, err)
 			}
 		}
 		return nil

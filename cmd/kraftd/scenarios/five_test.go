@@ -10,11 +10,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/spec/clusterid"
 	recorded "github.com/quorate/quorate/traces/event/setup"
 	"github.com/quorate/quorate/traces/judge"
-	"github.com/stretchr/testify/require"
 )
 
 // TestFiveConcerns covers election, commit, bootstrap, snapshots and cluster-id discovery in one run. Three
@@ -136,7 +137,7 @@ func concernOf(action string) string {
 		{"commit", "LeaderChange"},
 		{"election", "Vote Quorum Prospective Candidate BecomeLeader Resign"},
 	} {
-		for _, word := range strings.Fields(of.words) {
+		for word := range strings.FieldsSeq(of.words) {
 			if strings.Contains(action, word) {
 				return of.concern
 			}

@@ -7,12 +7,13 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/kafka/records"
-	"github.com/stretchr/testify/require"
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 func asBroker(id int32) *kmsg.BrokerRegistrationRequest {
@@ -143,7 +144,7 @@ func TestNotTheController(t *testing.T) {
 // electedQuorum is a node that leads, whatever its state machine knows.
 type electedQuorum struct{ *quorum }
 
-func (electedQuorum) State() node.State { return node.State{State: core.State{Role: core.Leader}} }
+func (electedQuorum) State() node.State { return node.State{Role: core.Leader} }
 
 // Requests wait while a new leader applies the log, but not for long.
 func TestRequestsWaitForReplay(t *testing.T) {

@@ -10,6 +10,9 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/quorate/quorate/impl/brokers"
 	"github.com/quorate/quorate/impl/configdef"
 	"github.com/quorate/quorate/impl/core"
@@ -18,8 +21,6 @@ import (
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/snapshot"
 	"github.com/quorate/quorate/kafka/records"
-	"github.com/stretchr/testify/require"
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // quorum commits at once, and applies the records to a controller.
@@ -111,7 +112,7 @@ func operation(text string) (r kmsg.IncrementalAlterConfigsRequestResource) {
 	cfg := kmsg.NewIncrementalAlterConfigsRequestResourceConfig()
 	cfg.Name, cfg.Op = f[2], ops[f[3]]
 	if len(f) > 4 {
-		cfg.Value = kmsg.StringPtr(f[4])
+		cfg.Value = new(f[4])
 	}
 	r.Configs = append(r.Configs, cfg)
 	return r
@@ -428,7 +429,7 @@ func TestStandbyDescribesItself(t *testing.T) {
 func TestMetadata(t *testing.T) {
 	c, _ := newController()
 	q := kmsg.NewPtrMetadataRequest()
-	q.Topics = []kmsg.MetadataRequestTopic{{Topic: kmsg.StringPtr("t")}}
+	q.Topics = []kmsg.MetadataRequestTopic{{Topic: new("t")}}
 	r := c.Handle(context.Background(), q).(*kmsg.MetadataResponse)
 	require.Equal(t, "cluster", *r.ClusterID)
 	require.EqualValues(t, 2, r.ControllerID)

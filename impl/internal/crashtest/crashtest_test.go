@@ -5,8 +5,9 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/quorate/quorate/impl/fs"
 	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/impl/fs"
 )
 
 // replace returns a case that replaces "old" with "new", using the given write and start functions.
@@ -108,12 +109,13 @@ func TestFailures(t *testing.T) {
 		"does not name":    func(d *fs.Double) error { return unnamed(whole(d)) },
 		"does not wrap":    func(d *fs.Double) error { return vague(whole(d)) },
 	} {
-		f := failures[string]{sweep[string]{t: t, c: ref(replace(write, flush)), seen: map[string]bool{}, outcomes: map[string]bool{}}, 0}
+		f := failures[string]{sweep[string]{t: t, c: new(replace(write, flush)), seen: map[string]bool{}, outcomes: map[string]bool{}}, 0}
 		require.ErrorContains(t, f.run(), what)
 	}
 }
 
-func ref[T any](v T) *T { return &v }
+//go:fix inline
+func ref[T any](v T) *T { return new(v) }
 
 func unnamed(err error) error {
 	for e := err; e != nil; e = errors.Unwrap(e) {

@@ -22,6 +22,7 @@ import (
 	"time"
 
 	"github.com/anishathalye/porcupine"
+
 	"github.com/quorate/quorate/impl/replicated"
 	"github.com/quorate/quorate/internal/simulation/simcluster"
 	"github.com/quorate/quorate/internal/simulation/simcluster/embedded"
@@ -106,10 +107,9 @@ func simulate(cfg Config, operator bool) (Report, error) {
 	if err := cfg.complete(); err != nil {
 		return Report{}, err
 	}
-	program := &embedded.Program{Workload: embedded.Workload{
+	program := &embedded.Program{
 		New: cfg.New, State: cfg.State, Clients: cfg.Clients, Pause: clientPause,
-		Next: func(r *rand.Rand) embedded.Op { return embedded.Op(cfg.Next(r)) },
-	}}
+		Next: func(r *rand.Rand) embedded.Op { return embedded.Op(cfg.Next(r)) }}
 	run := runBeside(program, simcluster.Config{
 		Seed: cfg.Seed, Voters: cfg.Nodes, Unit: fetchTimeout, Duration: cfg.Duration, Operator: operator,
 	})

@@ -33,7 +33,7 @@ func TestTables(t *testing.T) {
 	require.Equal(t, Simulation, found.First().By)
 	core := []CoreResult{
 		{Fault: &planted.Fault{Name: "a", What: "b"}, Report: found},
-		{Fault: &planted.Fault{Name: "c", What: "d"}, Report: Report{Seeds: 200}},
+		{Fault: &planted.Fault{Name: "c", What: "d"}, Seeds: 200},
 		{Fault: &planted.Fault{Name: "e", What: "f"}, Error: errors.New("no\ncompiler")},
 	}
 	var b bytes.Buffer
@@ -47,7 +47,7 @@ func TestTables(t *testing.T) {
 
 	b.Reset()
 	flushes := []FlushResult{
-		{Site: &Site{File: "f.go", Line: 7}, Flush: &Flush{What: "x"}, Report: Report{Found: []Finding{{Tests, 0, "TestF"}}}},
+		{Site: &Site{File: "f.go", Line: 7}, Flush: &Flush{What: "x"}, Found: []Finding{{Tests, 0, "TestF"}}},
 		{Site: &Site{File: "g.go", Line: 8}, Flush: &Flush{What: "y"}},
 	}
 	missed, err = WriteFlushes(&b, flushes)

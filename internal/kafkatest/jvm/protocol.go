@@ -162,9 +162,9 @@ func readState(b []byte) *peer.State {
 		Role: uint8(in.Int8()), Election: readElection(in),
 		HighWatermark: in.Int64(), LogStart: in.Int64(), LogEnd: in.Int64(), LastEpoch: in.Int32(),
 		Snapshot: peer.SnapshotID{End: in.Int64(), Epoch: in.Int32()}, ZeroCheckpoint: in.Bool(),
-		Outdated:   peer.SnapshotID{End: in.Int64(), Epoch: in.Int32()},
-		Fetching:   peer.SnapshotID{End: in.Int64(), Epoch: in.Int32()},
-		Machine:    peer.Machine{Applied: in.Int64(), Hash: uint64(in.Int64()), LedEpoch: in.Int32(), Level: in.Int16(), Rests: in.Int16()},
+		Outdated: peer.SnapshotID{End: in.Int64(), Epoch: in.Int32()},
+		Fetching: peer.SnapshotID{End: in.Int64(), Epoch: in.Int32()},
+		Applied:  in.Int64(), Hash: uint64(in.Int64()), LedEpoch: in.Int32(), Level: in.Int16(), Rests: in.Int16(),
 		LeaderPort: in.Int32(), VotersAt: in.Int64(),
 	}
 	const voterSize = 24

@@ -74,7 +74,7 @@ func (n *Names) entry(name string) *nameEntry {
 	if len(n.entries) == maxNames {
 		delete(n.entries, n.leastRecentlyUsed())
 	}
-	e := &nameEntry{resolution: resolution{changed: make(chan struct{})}}
+	e := &nameEntry{changed: make(chan struct{})}
 	n.entries[name] = e
 	return e
 }

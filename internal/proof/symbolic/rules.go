@@ -10,6 +10,7 @@ import (
 	"io"
 	"io/fs"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/spec"
@@ -76,10 +77,8 @@ func (p *Program) forbidden(n ast.Node) string {
 			targets = append(targets, field.X)
 		}
 	}
-	for _, target := range targets {
-		if p.isInTable(target) {
-			return "a change of the table of actions"
-		}
+	if slices.ContainsFunc(targets, p.isInTable) {
+		return "a change of the table of actions"
 	}
 	return ""
 }

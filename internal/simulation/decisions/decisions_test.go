@@ -23,7 +23,7 @@ var topicID = records.UUID{1}
 
 // newStory has two unfenced brokers, whose epochs are their ids. Broker 1 leads a partition, and is alone in its ISR.
 func newStory() *story {
-	s := &story{History: exchange.History{SessionTimeout: 9 * time.Second}, epoch: 1}
+	s := &story{SessionTimeout: 9 * time.Second, epoch: 1}
 	s.write(&topic{Name: "t", TopicID: topicID})
 	s.write(&broker{BrokerID: 1, BrokerEpoch: 1, Fenced: true}, &broker{BrokerID: 2, BrokerEpoch: 2, Fenced: true})
 	s.write(&partition{TopicID: topicID, Replicas: []int32{2, 1}, Isr: []int32{1}, Leader: 1, PartitionEpoch: 5})

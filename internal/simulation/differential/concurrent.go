@@ -9,10 +9,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/quorate/quorate/impl/configdef"
-	"github.com/quorate/quorate/kafka/records"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/quorate/quorate/impl/configdef"
+	"github.com/quorate/quorate/kafka/records"
 )
 
 // Race has concurrent clients compete for the same topics, configurations, ACLs and producer ids. Their requests are
@@ -54,7 +55,7 @@ func (r *Race) Run() error {
 	for i := range raceClients {
 		wg.Go(func() {
 			defer recoverError(&errs[i])
-			c := &racer{Race: r, id: int32(10 + i), Side: Side{addr: r.Addrs[0]}}
+			c := &racer{Race: r, id: int32(10 + i), addr: r.Addrs[0]}
 			defer c.hangUp()
 			c.run()
 		})

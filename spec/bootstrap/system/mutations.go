@@ -250,16 +250,14 @@ var Mutations = []Mutation{
 		}),
 
 	// These mutations violate no property.
-	{Mutation: module.Mutation{
+	{
 		ID: "zero-loaded-with-snapshot", Title: "the zero checkpoint is handed over though there is a newer snapshot", Model: "bootstrap-reformat",
-		Harmless: "it only replaces an unused source: the snapshot has a metadata.version, so no bootstrap is written. A failure needs a second bug (zero-over-snapshot)",
-	}, Override: func(r *bootstrap.Rules) {
-		r.LoadsZero = func(c *bootstrap.Controller) bool { return c.Zero != bootstrap.NoZero }
-	}},
-	{Mutation: module.Mutation{
+		Harmless: "it only replaces an unused source: the snapshot has a metadata.version, so no bootstrap is written. A failure needs a second bug (zero-over-snapshot)", Override: func(r *bootstrap.Rules) {
+			r.LoadsZero = func(c *bootstrap.Controller) bool { return c.Zero != bootstrap.NoZero }
+		}},
+	{
 		ID: "version-counts-when-atomic", Title: "begin, or a version inside a transaction, counts, and there are no transactions", Model: "bootstrap-cases-atomic",
-		Harmless: "a single batch commits atomically, so no state has only part of it; both hazards need a transaction that spans batches",
-	}, Override: func(r *bootstrap.Rules) {
-		r.MustWrite = func(c *bootstrap.Controller) bool { return c.Image.Version == bootstrap.NoContent }
-	}},
+		Harmless: "a single batch commits atomically, so no state has only part of it; both hazards need a transaction that spans batches", Override: func(r *bootstrap.Rules) {
+			r.MustWrite = func(c *bootstrap.Controller) bool { return c.Image.Version == bootstrap.NoContent }
+		}},
 }

@@ -36,7 +36,7 @@ type machine struct {
 
 // newMachine returns the machine for model m with rules r, omitting the guard that d names.
 func newMachine(m *Model, r *bootstrap.Rules, d module.Drop) *machine {
-	x := &machine{Ctx: bootstrap.Ctx{Rules: r, Transactions: m.Transactions, Dynamic: m.Dynamic, Controllers: m.Controllers, Runs: m.Runs, Drop: d}, model: m}
+	x := &machine{Rules: r, Transactions: m.Transactions, Dynamic: m.Dynamic, Controllers: m.Controllers, Runs: m.Runs, Drop: d, model: m}
 	x.Sentence = x.sentence
 	x.info = &contract.Info{
 		Name: m.Name, Actions: bootstrap.ActionNames(), Properties: bootstrap.Properties(), Bounds: boundNames, Former: former.Checkpoints(),

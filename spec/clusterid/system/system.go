@@ -37,7 +37,7 @@ func newMachine(m *Model, r *clusterid.Rules, d module.Drop) *machine {
 	if m.Unscanned {
 		r.ReplicateWithoutID()
 	}
-	x := &machine{Ctx: clusterid.Ctx{Rules: r, Nodes: m.Nodes, Clusters: m.clusters(), R2: m.R2, Drop: d}, model: m}
+	x := &machine{Rules: r, Nodes: m.Nodes, Clusters: m.clusters(), R2: m.R2, Drop: d, model: m}
 	x.Sentence = x.sentence
 	x.info = &contract.Info{
 		Name: m.Name, Actions: clusterid.ActionNames(), Properties: clusterid.Properties(), Bounds: boundNames, Former: former.Checkpoints(),

@@ -25,7 +25,7 @@ func (s *System) then(a composed.Action, args composed.Args) {
 // mergeFlush flushes the log in the step that has written it, if the model does.
 func (s *System) mergeFlush() {
 	if p := &s.next; s.systemOf(p).Model().MergeFlush && p.Role != kraft.Down && !p.Flushed() {
-		s.then(composed.Action(kraft.ActionFlush), composed.Args{Args: kraft.Args{UpTo: p.Log.End()}})
+		s.then(composed.Action(kraft.ActionFlush), composed.Args{UpTo: p.Log.End()})
 	}
 }
 

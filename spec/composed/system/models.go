@@ -175,252 +175,188 @@ var Models = slices.Concat(aimedModels, plainModels)
 // aimedModels take shortcuts, so that each is small enough to list its states.
 var aimedModels = []Model{
 	{
-		Model: kraftsystem.Model{
-			Name: "pair-election-commit", Why: "A and C lead by turns, and commit what the other has left",
-			Voters: 3, Epochs: 4, InFlight: 1, Immediate: requests, Silent: silent, Stand: kraftsystem.Stand(kraftsystem.JustA, kraftsystem.JustC, kraftsystem.JustA, kraftsystem.JustC), MergeFlush: true,
-		},
+		Name: "pair-election-commit", Why: "A and C lead by turns, and commit what the other has left",
+		Voters: 3, Epochs: 4, InFlight: 1, Immediate: requests, Silent: silent, Stand: kraftsystem.Stand(kraftsystem.JustA, kraftsystem.JustC, kraftsystem.JustA, kraftsystem.JustC), MergeFlush: true,
 		Of: []string{Election, Commit}, Meets: "CommittedByLaterEpoch", Controllers: 3,
 	},
 	{
-		Model: kraftsystem.Model{
-			Name: "pair-election-bootstrap", Why: "a bootstrap transaction while A, C and A lead",
-			Voters: 3, Epochs: 3, InFlight: 1, Immediate: requests, Silent: silent, Stand: kraftsystem.Stand(kraftsystem.JustA, kraftsystem.JustC, kraftsystem.JustA), MergeFlush: true,
-		},
+		Name: "pair-election-bootstrap", Why: "a bootstrap transaction while A, C and A lead",
+		Voters: 3, Epochs: 3, InFlight: 1, Immediate: requests, Silent: silent, Stand: kraftsystem.Stand(kraftsystem.JustA, kraftsystem.JustC, kraftsystem.JustA), MergeFlush: true,
 		Of: []string{Election, Bootstrap}, Meets: "BootstrapCut", Controllers: 3, Bootstraps: true, Files: fresh, LazyStandbys: true,
 	},
 	{
-		Model: kraftsystem.Model{
-			Name: "pair-election-snapshot", Why: "a new leader while a snapshot is on its way in two parts",
-			Voters: 3, Epochs: 2, Snapshots: 2, Parts: 2, InFlight: 1, Immediate: requests, Silent: silent, Stand: kraftsystem.Stand(kraftsystem.JustA, kraftsystem.JustC), MergeFlush: true,
-		},
+		Name: "pair-election-snapshot", Why: "a new leader while a snapshot is on its way in two parts",
+		Voters: 3, Epochs: 2, Snapshots: 2, Parts: 2, InFlight: 1, Immediate: requests, Silent: silent, Stand: kraftsystem.Stand(kraftsystem.JustA, kraftsystem.JustC), MergeFlush: true,
 		Of: []string{Election, Snapshot}, Meets: "TransferOvertaken", Controllers: 3,
 	},
 	{
-		Model: kraftsystem.Model{
-			Name: "pair-election-cluster-id", Why: "a voter of another cluster stands, and an observer learns its id over a change of leader",
-			Voters: 3, Observers: 1, Epochs: 2, InFlight: 1, Immediate: requests, Silent: silent, Stand: kraftsystem.Stand(kraftsystem.AOrC, kraft.SetOf(kraftsystem.ReplicaB, kraftsystem.ReplicaC)), MergeFlush: true,
-		},
+		Name: "pair-election-cluster-id", Why: "a voter of another cluster stands, and an observer learns its id over a change of leader",
+		Voters: 3, Observers: 1, Epochs: 2, InFlight: 1, Immediate: requests, Silent: silent, Stand: kraftsystem.Stand(kraftsystem.AOrC, kraft.SetOf(kraftsystem.ReplicaB, kraftsystem.ReplicaC)), MergeFlush: true,
 		Of: []string{Election, ClusterID}, Meets: "FollowedAnotherLeader", Controllers: 3, ClusterID: true, Foreign: kraftsystem.JustC,
 	},
 	{
-		Model: kraftsystem.Model{
-			Name: "pair-commit-bootstrap", Why: "a bootstrap transaction that is flushed, committed and lost record by record",
-			Voters: 2, Epochs: 1, Crashes: 1, InFlight: 1, Immediate: requests, Silent: silent, Stand: kraftsystem.Stand(kraftsystem.JustA),
-		},
+		Name: "pair-commit-bootstrap", Why: "a bootstrap transaction that is flushed, committed and lost record by record",
+		Voters: 2, Epochs: 1, Crashes: 1, InFlight: 1, Immediate: requests, Silent: silent, Stand: kraftsystem.Stand(kraftsystem.JustA),
 		Of: []string{Commit, Bootstrap}, Meets: "CommittedInTransaction", Controllers: 2, Bootstraps: true, Files: fresh, Transactions: true,
 	},
 	{
-		Model: kraftsystem.Model{
-			Name: "pair-commit-snapshot", Why: "snapshots while records are on their way to a majority",
-			Voters: 3, Epochs: 1, Records: 1, Snapshots: 1, InFlight: 1, Immediate: requests, Silent: silent, Stand: kraftsystem.Stand(kraftsystem.JustA),
-		},
+		Name: "pair-commit-snapshot", Why: "snapshots while records are on their way to a majority",
+		Voters: 3, Epochs: 1, Records: 1, Snapshots: 1, InFlight: 1, Immediate: requests, Silent: silent, Stand: kraftsystem.Stand(kraftsystem.JustA),
 		Of: []string{Commit, Snapshot}, Meets: "SnapshotBelowEnd", Controllers: 3,
 	},
 	{
-		Model: kraftsystem.Model{
-			Name: "pair-commit-cluster-id", Why: "a voter of another cluster fetches, and an observer learns its id as it is committed",
-			Voters: 3, Observers: 1, Epochs: 1, InFlight: 1, Immediate: requests, Silent: silent, Stand: kraftsystem.Stand(kraftsystem.JustA), Bootstrap: true,
-		},
+		Name: "pair-commit-cluster-id", Why: "a voter of another cluster fetches, and an observer learns its id as it is committed",
+		Voters: 3, Observers: 1, Epochs: 1, InFlight: 1, Immediate: requests, Silent: silent, Stand: kraftsystem.Stand(kraftsystem.JustA), Bootstrap: true,
 		Of: []string{Commit, ClusterID}, Meets: "IDSeenUncommitted", Controllers: 3, ClusterID: true, Foreign: kraftsystem.JustC, ForeignLog: true,
 	},
 	{
-		Model: kraftsystem.Model{
-			Name: "pair-bootstrap-snapshot", Why: "snapshots of a state machine that is behind, and the zero checkpoint that they replace",
-			Voters: 1, Observers: 1, Epochs: 2, Records: 1, Snapshots: 1, Crashes: 1, InFlight: 1, Immediate: all, Silent: silent, Stand: kraftsystem.Stand(kraftsystem.JustA, kraftsystem.JustA),
-		},
+		Name: "pair-bootstrap-snapshot", Why: "snapshots of a state machine that is behind, and the zero checkpoint that they replace",
+		Voters: 1, Observers: 1, Epochs: 2, Records: 1, Snapshots: 1, Crashes: 1, InFlight: 1, Immediate: all, Silent: silent, Stand: kraftsystem.Stand(kraftsystem.JustA, kraftsystem.JustA),
 		Of: []string{Bootstrap, Snapshot}, Meets: "ZeroSuperseded", Controllers: 1, Bootstraps: true, Files: fresh,
 	},
 	{
-		Model: kraftsystem.Model{
-			Name: "pair-bootstrap-cluster-id", Why: "an observer learns its id from a bootstrap; a controller has nothing to bootstrap from",
-			Voters: 2, Observers: 1, Epochs: 1, InFlight: 1, Immediate: requests, Silent: silent, Stand: kraftsystem.Stand(kraftsystem.AOrB), MergeFlush: true,
-		},
+		Name: "pair-bootstrap-cluster-id", Why: "an observer learns its id from a bootstrap; a controller has nothing to bootstrap from",
+		Voters: 2, Observers: 1, Epochs: 1, InFlight: 1, Immediate: requests, Silent: silent, Stand: kraftsystem.Stand(kraftsystem.AOrB), MergeFlush: true,
 		Of: []string{Bootstrap, ClusterID}, Meets: "LearnedFromBootstrap", Controllers: 2, Bootstraps: true, Transactions: true, ClusterID: true, LazyStandbys: true,
 		Files: []bootstrapsystem.Files{fresh[0], none[0]},
 	},
 	{
-		Model: kraftsystem.Model{
-			Name: "pair-snapshot-cluster-id", Why: "an observer learns its id from a snapshot, or from the records after one",
-			Voters: 1, Observers: 1, Epochs: 2, Snapshots: 1, Crashes: 1, InFlight: 1, Immediate: all, Silent: silent, Stand: kraftsystem.Stand(kraftsystem.JustA, kraftsystem.JustA),
-		},
+		Name: "pair-snapshot-cluster-id", Why: "an observer learns its id from a snapshot, or from the records after one",
+		Voters: 1, Observers: 1, Epochs: 2, Snapshots: 1, Crashes: 1, InFlight: 1, Immediate: all, Silent: silent, Stand: kraftsystem.Stand(kraftsystem.JustA, kraftsystem.JustA),
 		Of: []string{Snapshot, ClusterID}, Meets: "LearnedFromSnapshot", Controllers: 1, ClusterID: true,
 	},
 	{
-		Model: kraftsystem.Model{
-			Name: "five-concerns", Why: "all five: A and B lead, one of them bootstraps, one takes a snapshot, and an observer learns its id",
-			Voters: 2, Observers: 1, Epochs: 2, Snapshots: 1, InFlight: 1, Immediate: all, Silent: silent, Stand: kraftsystem.Stand(kraftsystem.JustA, kraftsystem.JustB), MergeFlush: true,
-		},
+		Name: "five-concerns", Why: "all five: A and B lead, one of them bootstraps, one takes a snapshot, and an observer learns its id",
+		Voters: 2, Observers: 1, Epochs: 2, Snapshots: 1, InFlight: 1, Immediate: all, Silent: silent, Stand: kraftsystem.Stand(kraftsystem.JustA, kraftsystem.JustB), MergeFlush: true,
 		Of: Five, Meets: "FiveMet", Controllers: 2, Bootstraps: true, Files: fresh, Transactions: true, ClusterID: true, LazyStandbys: true,
 	},
 	{
-		Model: kraftsystem.Model{
-			Name: "five-concerns-deep", Why: "all five with three voters and two snapshots",
-			Voters: 3, Observers: 1, Epochs: 2, Snapshots: 2, InFlight: 1, Immediate: all, Silent: silent, Stand: kraftsystem.Stand(kraftsystem.JustA, kraftsystem.JustC), MergeFlush: true,
-			Deep: true,
-		},
+		Name: "five-concerns-deep", Why: "all five with three voters and two snapshots",
+		Voters: 3, Observers: 1, Epochs: 2, Snapshots: 2, InFlight: 1, Immediate: all, Silent: silent, Stand: kraftsystem.Stand(kraftsystem.JustA, kraftsystem.JustC), MergeFlush: true,
+		Deep: true,
+		Of:   Five, Meets: "FiveMet", Controllers: 3, Bootstraps: true, Files: fresh, ClusterID: true, LazyStandbys: true,
+	},
+	{
+		Name: "five-concerns-three", Why: "all five with three voters",
+		Voters: 3, Observers: 1, Epochs: 2, Snapshots: 1, InFlight: 1, Immediate: all, Silent: silent,
+		Stand: kraftsystem.Stand(kraftsystem.JustA, kraftsystem.JustC), MergeFlush: true, Deep: true,
 		Of: Five, Meets: "FiveMet", Controllers: 3, Bootstraps: true, Files: fresh, ClusterID: true, LazyStandbys: true,
 	},
 	{
-		Model: kraftsystem.Model{
-			Name: "five-concerns-three", Why: "all five with three voters",
-			Voters: 3, Observers: 1, Epochs: 2, Snapshots: 1, InFlight: 1, Immediate: all, Silent: silent,
-			Stand: kraftsystem.Stand(kraftsystem.JustA, kraftsystem.JustC), MergeFlush: true, Deep: true,
-		},
-		Of: Five, Meets: "FiveMet", Controllers: 3, Bootstraps: true, Files: fresh, ClusterID: true, LazyStandbys: true,
-	},
-	{
-		Model: kraftsystem.Model{
-			Name: "five-concerns-crash-record", Why: "all five with a crash and a client's record",
-			Voters: 2, Observers: 1, Epochs: 2, Snapshots: 1, Records: 1, Crashes: 1, InFlight: 1, Immediate: all, Silent: silent,
-			Stand: kraftsystem.Stand(kraftsystem.JustA, kraftsystem.JustB), Deep: true,
-		},
+		Name: "five-concerns-crash-record", Why: "all five with a crash and a client's record",
+		Voters: 2, Observers: 1, Epochs: 2, Snapshots: 1, Records: 1, Crashes: 1, InFlight: 1, Immediate: all, Silent: silent,
+		Stand: kraftsystem.Stand(kraftsystem.JustA, kraftsystem.JustB), Deep: true,
 		Of: Five, Meets: "FiveMet", Controllers: 2, Bootstraps: true, Files: fresh, ClusterID: true, LazyStandbys: true,
 	},
 	{
-		Model: kraftsystem.Model{
-			Name: "five-concerns-three-crash", Why: "all five with three voters and a crash",
-			Voters: 3, Observers: 1, Epochs: 2, Snapshots: 1, Crashes: 1, InFlight: 1, Immediate: all, Silent: silent,
-			Stand: kraftsystem.Stand(kraftsystem.JustA, kraftsystem.JustC), Deep: true,
-		},
+		Name: "five-concerns-three-crash", Why: "all five with three voters and a crash",
+		Voters: 3, Observers: 1, Epochs: 2, Snapshots: 1, Crashes: 1, InFlight: 1, Immediate: all, Silent: silent,
+		Stand: kraftsystem.Stand(kraftsystem.JustA, kraftsystem.JustC), Deep: true,
 		Of: Five, Meets: "FiveMet", Controllers: 3, Bootstraps: true, Files: fresh, ClusterID: true, LazyStandbys: true,
 	},
 	{
-		Model: kraftsystem.Model{
-			Name: "five-concerns-three-crash-record", Why: "all five with three voters, a crash and a client's record",
-			Voters: 3, Observers: 1, Epochs: 2, Snapshots: 1, Records: 1, Crashes: 1, InFlight: 1, Immediate: all, Silent: silent,
-			Stand: kraftsystem.Stand(kraftsystem.JustA, kraftsystem.JustC), Deep: true,
-		},
+		Name: "five-concerns-three-crash-record", Why: "all five with three voters, a crash and a client's record",
+		Voters: 3, Observers: 1, Epochs: 2, Snapshots: 1, Records: 1, Crashes: 1, InFlight: 1, Immediate: all, Silent: silent,
+		Stand: kraftsystem.Stand(kraftsystem.JustA, kraftsystem.JustC), Deep: true,
 		Of: Five, Meets: "FiveMet", Controllers: 3, Bootstraps: true, Files: fresh, ClusterID: true, LazyStandbys: true,
 		Crashing: kraftsystem.JustA, // as the leader of epoch 1 or a follower in epoch 2; each other node adds about as many states
 	},
 	{
-		Model: kraftsystem.Model{
-			Name: "five-concerns-three-record", Why: "all five with three voters and a client's record",
-			Voters: 3, Observers: 1, Epochs: 2, Snapshots: 1, Records: 1, InFlight: 1, Immediate: all, Silent: silent,
-			Stand: kraftsystem.Stand(kraftsystem.JustA, kraftsystem.JustC), MergeFlush: true, Deep: true,
-		},
+		Name: "five-concerns-three-record", Why: "all five with three voters and a client's record",
+		Voters: 3, Observers: 1, Epochs: 2, Snapshots: 1, Records: 1, InFlight: 1, Immediate: all, Silent: silent,
+		Stand: kraftsystem.Stand(kraftsystem.JustA, kraftsystem.JustC), MergeFlush: true, Deep: true,
 		Of: Five, Meets: "FiveMet", Controllers: 3, Bootstraps: true, Files: fresh, ClusterID: true, LazyStandbys: true,
 	},
 	{
-		Model: kraftsystem.Model{
-			Name: "election-bootstrap-transaction", Why: "a bootstrap transaction that is cut, or aborted, by the next leader",
-			Voters: 3, Epochs: 2, InFlight: 1, Immediate: requests, Silent: silent, Stand: kraftsystem.Stand(kraftsystem.JustA, kraftsystem.JustC), MergeFlush: true,
-		},
+		Name: "election-bootstrap-transaction", Why: "a bootstrap transaction that is cut, or aborted, by the next leader",
+		Voters: 3, Epochs: 2, InFlight: 1, Immediate: requests, Silent: silent, Stand: kraftsystem.Stand(kraftsystem.JustA, kraftsystem.JustC), MergeFlush: true,
 		Of: []string{Election, Bootstrap}, Meets: "OpenTransactionCut", Controllers: 3, Bootstraps: true, Files: fresh, Transactions: true, LazyStandbys: true,
 	},
 	{
-		Model: kraftsystem.Model{
-			Name: "kafka4-bootstrap", Why: "with Pre-Vote and dynamic voters: A may leave the voters while it bootstraps, and C takes over",
-			Voters: 3, PreVote: kraft.All(3), Epochs: 2, Removes: 1, Changing: kraftsystem.JustA, Formed: true, MergeFlush: true,
-			InFlight: 1, Immediate: all | resigned, Silent: silent | resigned, Stand: kraftsystem.Stand(kraftsystem.JustA, kraftsystem.JustC),
-		},
+		Name: "kafka4-bootstrap", Why: "with Pre-Vote and dynamic voters: A may leave the voters while it bootstraps, and C takes over",
+		Voters: 3, PreVote: kraft.All(3), Epochs: 2, Removes: 1, Changing: kraftsystem.JustA, Formed: true, MergeFlush: true,
+		InFlight: 1, Immediate: all | resigned, Silent: silent | resigned, Stand: kraftsystem.Stand(kraftsystem.JustA, kraftsystem.JustC),
 		Of: []string{Election, Bootstrap}, Meets: "BootstrapCut", Controllers: 3, Bootstraps: true, Files: fresh, LazyStandbys: true,
 		TimingOut: kraft.SetOf(kraftsystem.ReplicaB, kraftsystem.ReplicaC),
 	},
 	{
-		Model: kraftsystem.Model{
-			Name: "kafka4-five-concerns", Why: "all five with Kafka 4's settings: Pre-Vote, dynamic voters, a client's record, a crash and a failover",
-			Voters: 3, Observers: 1, PreVote: kraft.All(4), Epochs: 2, Records: 1, Crashes: 1, Snapshots: 1, Removes: 1, Changing: kraftsystem.JustB,
-			Formed: true, InFlight: 1, Immediate: all | resigned, Silent: silent | resigned, Stand: kraftsystem.Stand(kraftsystem.JustA, kraftsystem.JustC),
-			Deep: true,
-		},
-		Of: Five, Meets: "FiveMet", Controllers: 3, Bootstraps: true, Files: fresh, ClusterID: true, LazyStandbys: true,
+		Name: "kafka4-five-concerns", Why: "all five with Kafka 4's settings: Pre-Vote, dynamic voters, a client's record, a crash and a failover",
+		Voters: 3, Observers: 1, PreVote: kraft.All(4), Epochs: 2, Records: 1, Crashes: 1, Snapshots: 1, Removes: 1, Changing: kraftsystem.JustB,
+		Formed: true, InFlight: 1, Immediate: all | resigned, Silent: silent | resigned, Stand: kraftsystem.Stand(kraftsystem.JustA, kraftsystem.JustC),
+		Deep: true,
+		Of:   Five, Meets: "FiveMet", Controllers: 3, Bootstraps: true, Files: fresh, ClusterID: true, LazyStandbys: true,
 		Crashing: kraftsystem.JustA, Snapshotting: kraftsystem.JustC, TimingOut: kraftsystem.JustC, WholeFetches: true, LateObservers: true,
 	},
 	{
-		Model: kraftsystem.Model{
-			Name: "discovery-voter", Why: "an unformatted controller learns its id, is added as a voter and restarts, before a failover",
-			Voters: 2, Observers: 1, Epochs: 2, Records: 1, Adds: 1, Crashes: 1, Formed: true,
-			InFlight: 1, Immediate: requests, Silent: silent, Stand: kraftsystem.Stand(kraftsystem.JustA, kraft.SetOf(kraftsystem.ReplicaB, kraftsystem.ReplicaC)),
-		},
+		Name: "discovery-voter", Why: "an unformatted controller learns its id, is added as a voter and restarts, before a failover",
+		Voters: 2, Observers: 1, Epochs: 2, Records: 1, Adds: 1, Crashes: 1, Formed: true,
+		InFlight: 1, Immediate: requests, Silent: silent, Stand: kraftsystem.Stand(kraftsystem.JustA, kraft.SetOf(kraftsystem.ReplicaB, kraftsystem.ReplicaC)),
 		Meets: "NewcomerLeads", Controllers: 2, Joiners: kraftsystem.JustC, ClusterID: true, Crashing: kraftsystem.JustC, WholeFetches: true,
 	},
 	{
-		Model: kraftsystem.Model{
-			Name: "discovery-two-clusters", Why: "an unformatted controller reaches either of two clusters, restarts, and may be formatted late",
-			Voters: 1, Observers: 1, Epochs: 1, Adds: 1, Crashes: 1, Formed: true,
-			InFlight: 1, Immediate: requests, Silent: silent, Stand: kraftsystem.Stand(kraftsystem.JustA),
-		},
+		Name: "discovery-two-clusters", Why: "an unformatted controller reaches either of two clusters, restarts, and may be formatted late",
+		Voters: 1, Observers: 1, Epochs: 1, Adds: 1, Crashes: 1, Formed: true,
+		InFlight: 1, Immediate: requests, Silent: silent, Stand: kraftsystem.Stand(kraftsystem.JustA),
 		Meets: "JoinedOtherCluster", Controllers: 1, Joiners: kraftsystem.JustB, ClusterID: true, Crashing: kraftsystem.JustB,
 		OtherCluster: true, Operator: true,
 	},
 	{
-		Model: kraftsystem.Model{
-			Name: "discovery-transaction", Why: "a broker reads from two clusters, while one commits its bootstrap record by record",
-			Voters: 2, Observers: 1, Epochs: 1, InFlight: 1, Immediate: requests, Silent: silent, Stand: kraftsystem.Stand(kraftsystem.JustA), MergeFlush: true,
-		},
+		Name: "discovery-transaction", Why: "a broker reads from two clusters, while one commits its bootstrap record by record",
+		Voters: 2, Observers: 1, Epochs: 1, InFlight: 1, Immediate: requests, Silent: silent, Stand: kraftsystem.Stand(kraftsystem.JustA), MergeFlush: true,
 		Meets: "IDSeenUncommitted", Controllers: 2, Bootstraps: true, Files: fresh, Transactions: true, LazyStandbys: true,
 		ClusterID: true, OtherCluster: true,
 	},
 	{
-		Model: kraftsystem.Model{
-			Name: "discovery-old-log", Why: "an earlier release has left a controller with either cluster's log and no id, perhaps as a voter",
-			Voters: 2, Observers: 1, Epochs: 2, Adds: 1, Crashes: 1, Formed: true,
-			InFlight: 1, Immediate: requests, Silent: silent, Stand: kraftsystem.Stand(kraftsystem.JustA, kraftsystem.JustB),
-		},
+		Name: "discovery-old-log", Why: "an earlier release has left a controller with either cluster's log and no id, perhaps as a voter",
+		Voters: 2, Observers: 1, Epochs: 2, Adds: 1, Crashes: 1, Formed: true,
+		InFlight: 1, Immediate: requests, Silent: silent, Stand: kraftsystem.Stand(kraftsystem.JustA, kraftsystem.JustB),
 		Meets: "VoterKeptLog", Controllers: 2, Joiners: kraftsystem.JustC, ClusterID: true, Crashing: kraftsystem.JustC, WholeFetches: true,
 		OtherCluster: true, Operator: true, Earlier: true,
 	},
 	{
-		Model: kraftsystem.Model{
-			Name: "discovery-r2", Why: "revision 2: unformatted static voters, whose leaders each draw an id, with a crash",
-			Voters: 2, Epochs: 2, Crashes: 1, InFlight: 1, Immediate: requests, Silent: silent, Stand: kraftsystem.Stand(kraftsystem.JustA, kraftsystem.JustB),
-		},
+		Name: "discovery-r2", Why: "revision 2: unformatted static voters, whose leaders each draw an id, with a crash",
+		Voters: 2, Epochs: 2, Crashes: 1, InFlight: 1, Immediate: requests, Silent: silent, Stand: kraftsystem.Stand(kraftsystem.JustA, kraftsystem.JustB),
 		Meets: "LearnedDrawnID", Controllers: 2, Bootstraps: true, Files: none, LazyStandbys: true, ClusterID: true, R2: true,
 		Crashing: kraftsystem.JustA,
 	},
 	{
-		Model: kraftsystem.Model{
-			Name: "discovery-r2-two-clusters", Why: "revision 2: a static voter must replicate without an id, so a wrong address mixes two logs",
-			Voters: 2, Epochs: 1, InFlight: 1, Immediate: requests, Silent: silent, Stand: kraftsystem.Stand(kraftsystem.JustA), MergeFlush: true,
-			Unsafe: "NoCrossing",
-		},
+		Name: "discovery-r2-two-clusters", Why: "revision 2: a static voter must replicate without an id, so a wrong address mixes two logs",
+		Voters: 2, Epochs: 1, InFlight: 1, Immediate: requests, Silent: silent, Stand: kraftsystem.Stand(kraftsystem.JustA), MergeFlush: true,
+		Unsafe:      "NoCrossing",
 		Controllers: 2, ClusterID: true, R2: true, OtherCluster: true,
 	},
 	{
-		Model: kraftsystem.Model{
-			Name: "discovery-shared-id", Why: "an unformatted broker has the node id of a static voter, and must not join",
-			Voters: 3, Observers: 1, Epochs: 2, Records: 1, InFlight: 1, Immediate: requests, Silent: silent,
-			Stand: kraftsystem.Stand(kraftsystem.JustA, kraftsystem.JustC), MergeFlush: true,
-		},
+		Name: "discovery-shared-id", Why: "an unformatted broker has the node id of a static voter, and must not join",
+		Voters: 3, Observers: 1, Epochs: 2, Records: 1, InFlight: 1, Immediate: requests, Silent: silent,
+		Stand: kraftsystem.Stand(kraftsystem.JustA, kraftsystem.JustC), MergeFlush: true,
 		Controllers: 3, ClusterID: true, WholeFetches: true, SharesID: true,
 	},
 	{
-		Model: kraftsystem.Model{
-			Name: "foreign-voter", Why: "a voter of another cluster stands and fetches, while a leader bootstraps and an observer learns its id",
-			Voters: 3, Observers: 1, Epochs: 1, InFlight: 1, Immediate: requests, Silent: silent,
-			Stand: kraftsystem.Stand(kraftsystem.AOrC), Bootstrap: true, MergeFlush: true,
-		},
+		Name: "foreign-voter", Why: "a voter of another cluster stands and fetches, while a leader bootstraps and an observer learns its id",
+		Voters: 3, Observers: 1, Epochs: 1, InFlight: 1, Immediate: requests, Silent: silent,
+		Stand: kraftsystem.Stand(kraftsystem.AOrC), Bootstrap: true, MergeFlush: true,
 		Controllers: 3, Bootstraps: true, Files: fresh, LazyStandbys: true, ClusterID: true, Foreign: kraftsystem.JustC,
 	},
 	{
-		Model: kraftsystem.Model{
-			Name: "controller-installs", Why: "a standby installs the leader's snapshot, and its state machine loads it",
-			Voters: 3, Epochs: 1, Snapshots: 1, InFlight: 1, Immediate: all, Silent: silent, Stand: kraftsystem.Stand(kraftsystem.JustA), MergeFlush: true,
-		},
+		Name: "controller-installs", Why: "a standby installs the leader's snapshot, and its state machine loads it",
+		Voters: 3, Epochs: 1, Snapshots: 1, InFlight: 1, Immediate: all, Silent: silent, Stand: kraftsystem.Stand(kraftsystem.JustA), MergeFlush: true,
 		Controllers: 3, Bootstraps: true, Files: fresh, Snapshotting: kraftsystem.JustA,
 	},
 	{
-		Model: kraftsystem.Model{
-			Name: "upgrade-downgrade", Why: "a cluster from bootstrap.checkpoint gets an id, drops it and gets it again, while a broker looks for it",
-			Voters: 1, Observers: 1, Epochs: 1, Records: 1, Snapshots: 1, InFlight: 1, Immediate: all, Silent: silent,
-			Stand: kraftsystem.Stand(kraftsystem.JustA), MergeFlush: true,
-		},
+		Name: "upgrade-downgrade", Why: "a cluster from bootstrap.checkpoint gets an id, drops it and gets it again, while a broker looks for it",
+		Voters: 1, Observers: 1, Epochs: 1, Records: 1, Snapshots: 1, InFlight: 1, Immediate: all, Silent: silent,
+		Stand: kraftsystem.Stand(kraftsystem.JustA), MergeFlush: true,
 		Controllers: 1, Bootstraps: true, Files: []bootstrapsystem.Files{{Legacy: bootstrap.OfLegacy}}, ClusterID: true, Downgrades: true,
 	},
 	{
-		Model: kraftsystem.Model{
-			Name: "bootstrap-floor", Why: "a controller deletes its zero checkpoint, loses its records and its snapshot, and then stands",
-			Voters: 2, Epochs: 2, Snapshots: 1, Losses: 1, Damaged: kraftsystem.JustB, InFlight: 1, Immediate: all, Silent: silent,
-			Stand: kraftsystem.Stand(kraftsystem.JustA, kraftsystem.JustB), MergeFlush: true,
-		},
+		Name: "bootstrap-floor", Why: "a controller deletes its zero checkpoint, loses its records and its snapshot, and then stands",
+		Voters: 2, Epochs: 2, Snapshots: 1, Losses: 1, Damaged: kraftsystem.JustB, InFlight: 1, Immediate: all, Silent: silent,
+		Stand: kraftsystem.Stand(kraftsystem.JustA, kraftsystem.JustB), MergeFlush: true,
 		Controllers: 2, Bootstraps: true, Files: fresh, ClusterID: true, Snapshotting: kraftsystem.JustB, WholeFetches: true,
 	},
 	{
-		Model: kraftsystem.Model{
-			Name: "controller-reelected", Why: "a replica resigns and leads again, at any point of its controller's bootstrap",
-			Voters: 1, Epochs: 2, Resigns: 1, InFlight: 1, Stand: kraftsystem.Stand(kraftsystem.JustA, kraftsystem.JustA), MergeFlush: true,
-		},
+		Name: "controller-reelected", Why: "a replica resigns and leads again, at any point of its controller's bootstrap",
+		Voters: 1, Epochs: 2, Resigns: 1, InFlight: 1, Stand: kraftsystem.Stand(kraftsystem.JustA, kraftsystem.JustA), MergeFlush: true,
 		Controllers: 1, Bootstraps: true, Files: fresh, Transactions: true, ClusterID: true,
 	},
 }

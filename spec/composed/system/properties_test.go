@@ -8,12 +8,11 @@ import (
 	"github.com/quorate/quorate/spec/composed"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/spec/kraft/runner"
-	kraftsystem "github.com/quorate/quorate/spec/kraft/system"
 )
 
 func TestReportsEveryProperty(t *testing.T) {
 	violations.Test(t, func() violations.Checker {
-		s := NewSystem(&Model{Model: kraftsystem.Model{Voters: violations.Voters}}, composed.CleanRules())
+		s := NewSystem(&Model{Voters: violations.Voters}, composed.CleanRules())
 		ghost := runner.NewLargeGhost()
 		return func(move *runner.Move, replicas []*kraft.Replica) (names []string) {
 			view := contract.View[composed.Process]{N: len(replicas), Actor: move.Now.ID.Index()}

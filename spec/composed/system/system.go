@@ -174,7 +174,7 @@ func (s *System) CheckPair(a, b *composed.Process) contract.Props {
 // Outline implements contract.Outliner.
 func (s *System) Outline(p *composed.Process, of contract.Sight) composed.Process {
 	if of == contract.SightWatched && s.model.staysObserver(p.ID) {
-		return composed.Process{Replica: kraft.Replica{ID: p.ID}}
+		return composed.Process{ID: p.ID}
 	}
 	replica := s.replicas.Outline(&p.Replica, of)
 	if of == contract.SightActing && s.model.Operator {

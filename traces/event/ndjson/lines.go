@@ -156,8 +156,7 @@ func (l *Lines) Terminated() bool { return l.ending }
 // Wrap adds the file, line and byte to an error in the last line returned.
 func (l *Lines) Wrap(err error) error {
 	at := l.start
-	var e *Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*Error](err); ok {
 		at += int64(e.Offset)
 	}
 	return &FileError{Name: l.name, Line: l.line, Offset: at, Err: err}

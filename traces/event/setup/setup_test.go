@@ -31,8 +31,7 @@ func schemaOf(t reflect.Type, tag reflect.StructTag) map[string]any {
 		return schemaOf(t.Elem(), tag)
 	case reflect.Struct:
 		fields, required := map[string]any{}, []string{}
-		for i := range t.NumField() {
-			f := t.Field(i)
+		for f := range t.Fields() {
 			name, option, _ := strings.Cut(f.Tag.Get("json"), ",")
 			fields[name] = schemaOf(f.Type, f.Tag)
 			if option == "" {
@@ -91,9 +90,9 @@ func TestFieldsAreDescribed(t *testing.T) {
 		reflect.TypeFor[Event](), reflect.TypeFor[Meta](), reflect.TypeFor[Found](), reflect.TypeFor[File](), reflect.TypeFor[Snap](),
 		reflect.TypeFor[Image](), reflect.TypeFor[Source](), reflect.TypeFor[Record](),
 	} {
-		for i := range of.NumField() {
+		for field := range of.Fields() {
 			n++
-			require.NotEmpty(t, of.Field(i).Tag.Get("doc"), "%s.%s", of, of.Field(i).Name)
+			require.NotEmpty(t, field.Tag.Get("doc"), "%s.%s", of, field.Name)
 		}
 	}
 	require.Greater(t, n, 50)

@@ -15,8 +15,7 @@ type MalformedError struct {
 }
 
 func (e *MalformedError) Error() string {
-	var f *ndjson.FileError
-	if errors.As(e.Err, &f) {
+	if _, ok := errors.AsType[*ndjson.FileError](e.Err); ok {
 		return e.Err.Error() // Err already includes the position
 	}
 	if e.Line == 0 {

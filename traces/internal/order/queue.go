@@ -160,8 +160,7 @@ func (q *Queue) Place(first []Node) error {
 
 // Malformed wraps an error in a trace with the trace's name.
 func Malformed(name string, err error) error {
-	var m *MalformedError
-	if errors.As(err, &m) {
+	if _, ok := errors.AsType[*MalformedError](err); ok {
 		return err
 	}
 	return &MalformedError{Name: name, Err: err}

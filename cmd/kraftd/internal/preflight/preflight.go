@@ -49,7 +49,7 @@ func (c *checker) differ(format string, args ...any) {
 // Check checks a configuration, given the errors of [config.Inspect]. If principals is not empty, it lists every
 // principal that connects to the controllers.
 func Check(cfg *config.Config, errs []error, principals []string) *Report {
-	c := &checker{config: cfg, Report: Report{Blockers: []string{}, Differences: []string{}, Ignored: []string{}, Checked: []string{}}}
+	c := &checker{config: cfg, Blockers: []string{}, Differences: []string{}, Ignored: []string{}, Checked: []string{}}
 	for _, err := range errs {
 		c.block("%v", err)
 	}

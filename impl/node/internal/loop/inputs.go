@@ -59,8 +59,10 @@ func (l *Loop) Request(c *server.Conn, req *wire.Request, link driver.Link) bool
 		l.NoteSending(m.SnapshotID)
 	}
 	l.readAhead(c, &req.Message) // before the turn, so that other inputs do not wait for the disk
-	in := input{accepted: c, header: req.Header, cluster: req.StatedClusterID, link: link}
-	in.Input = core.Input{Kind: core.InputRequest, Conn: c.ID(), Correlation: req.Correlation, Message: &req.Message}
+	in := input{
+		Kind: core.InputRequest, Conn: c.ID(), Correlation: req.Correlation, Message: &req.Message,
+		accepted: c, header: req.Header, cluster: req.StatedClusterID, link: link,
+	}
 	return l.give(in)
 }
 

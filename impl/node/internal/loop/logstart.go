@@ -26,7 +26,7 @@ func (l *Loop) AdvanceLogStart(id core.SnapshotID) error {
 	// Only an installation can now take the snapshot away. It moves the start further, and the rest has no effect.
 	err := l.cfg.Driver.SaveStart(id)
 	if err == nil {
-		in := input{Input: core.Input{Kind: core.InputAdvanceLogStart, SnapshotID: id}}
+		in := input{Kind: core.InputAdvanceLogStart, SnapshotID: id}
 		if !l.ask(func(st *stepper) { st.settle(st.step(&in)) }) || l.group.Stopped() {
 			return lifecycle.ErrStopped
 		}

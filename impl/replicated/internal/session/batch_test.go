@@ -47,7 +47,7 @@ func TestBatchesEqualSingleRecords(t *testing.T) {
 	for range 300 {
 		log := [][]byte{OpenRecord(0), OpenRecord(0)}
 		for i := range uint64(30) {
-			h := Header{ID: ID{Offset: r.Int64N(3)}, Seq: i/4 + r.Uint64N(3), Floor: i/4 + r.Uint64N(2)}
+			h := Header{Offset: r.Int64N(3), Seq: i/4 + r.Uint64N(3), Floor: i/4 + r.Uint64N(2)}
 			log = append(log, AppendCommandRecord(nil, h, []byte{'A' + byte(i)}))
 		}
 		var want, got storedHistory

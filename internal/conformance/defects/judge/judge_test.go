@@ -116,8 +116,7 @@ var (
 
 // nameOf names the cause that ended a run: a cluster property, a core assertion, or an error of the driver or disk.
 func nameOf(err error) string {
-	var v *sim.ViolationError
-	if errors.As(err, &v) {
+	if v, ok := errors.AsType[*sim.ViolationError](err); ok {
 		return v.Property
 	}
 	if m := panicked.FindStringSubmatch(err.Error()); m != nil {

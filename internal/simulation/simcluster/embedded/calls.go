@@ -175,7 +175,7 @@ func (r *replica) couldApply(recent time.Duration) bool {
 
 // read checks a read that the workload's machine does not see.
 func (e *Program) read(n *simcluster.Node, m Method, timeout time.Duration) error {
-	return e.perform(n, &operation{id: positionOnlyID, Request: Request{Method: m, Timeout: timeout}})
+	return e.perform(n, &operation{id: positionOnlyID, Method: m, Timeout: timeout})
 }
 
 // call calls any other method of a node, for some units.

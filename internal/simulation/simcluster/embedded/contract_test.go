@@ -133,7 +133,7 @@ func TestEachPromiseToADiskMachineCanFail(t *testing.T) {
 
 func TestOnlyCommandsRunBesideConcurrentQueries(t *testing.T) {
 	concurrently := func(script func(caller)) string {
-		return failureOf(&Program{Workload: Checksums(InMemory), Settings: Settings{Concurrent: true}}, script)
+		return failureOf(&Program{Workload: Checksums(InMemory), Concurrent: true}, script)
 	}
 	assert.Empty(t, concurrently(func(c caller) {
 		during(c.apply, c.query)
@@ -149,7 +149,7 @@ func TestOnlyCommandsRunBesideConcurrentQueries(t *testing.T) {
 
 func TestResultRunsBesideConcurrentQueriesOnly(t *testing.T) {
 	failure := func(isConcurrent bool) string {
-		return failureOf(&Program{Workload: Checksums(InBatches), Settings: Settings{Concurrent: isConcurrent}}, func(c caller) {
+		return failureOf(&Program{Workload: Checksums(InBatches), Concurrent: isConcurrent}, func(c caller) {
 			during(c.slowQuery, func() { _, _ = c.forNode().(replicated.DiskMachine).Result(1) }) // no result is stored
 		})
 	}
