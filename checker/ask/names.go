@@ -39,7 +39,6 @@ func fieldNames(t reflect.Type) (parts []string) {
 		return nil
 	}
 	for f := range t.Fields() {
-		f := f
 		name, ok := f.Tag.Lookup("expr")
 		if !ok {
 			name = f.Name

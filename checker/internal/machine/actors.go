@@ -1,5 +1,8 @@
 package machine
 
+// This file declares the actors of a model: which fields of the state hold their nodes and their network, and which
+// action receives each message. It also derives the codecs by which the cache splits a state into parts.
+
 import (
 	"encoding/binary"
 	"errors"
@@ -25,14 +28,14 @@ type Actors struct {
 	FIFO bool
 
 	queues       sync.Map // for each receiver, the actor that sends it anonymous messages in order
-	networkField int
+	networkField int      // its index among the fields of the state
 	monitored    bool     // some group has a monitor
 	claimed      bool     // the network has its action for losses, if it needs one
 	groups       []*Group // by their first actors
 	groupOf      []*Group // by actor
 	// layout holds the groups, and nil for the network, in the order of their fields.
 	layout          []*Group
-	plain, permuted partCodecs
+	plain, permuted partCodecs // the plain encoding, and the same under a renaming
 }
 
 // partCodecs encode a message, and the other fields: those before, between and after the ones of the layout.
@@ -51,15 +54,15 @@ type Group struct {
 	Assign func(to, from State)
 
 	d               *Definition
-	field           int
-	offset          uintptr      // of that field
-	typ             reflect.Type // of a node
-	plain, permuted *value.Codec
-	length          []byte // the encoding of Count if the nodes are in a slice
-	locals          int    // the number of steps of a node that need no message
-	receiver        *Rule  // of the messages that byKind lacks
-	byKind          map[string]*Rule
-	monitor         func(State, *Observed)
+	field           int                    // the index of the field that holds the nodes
+	offset          uintptr                // of that field
+	typ             reflect.Type           // of a node
+	plain, permuted *value.Codec           // the encodings of a node, as in Actors
+	length          []byte                 // the encoding of Count if the nodes are in a slice
+	locals          int                    // the number of steps of a node that need no message
+	receiver        *Rule                  // of the messages that byKind lacks
+	byKind          map[string]*Rule       // the actions that receive one kind of message each
+	monitor         func(State, *Observed) // applies all monitors of the group; may be nil
 }
 
 // Handler computes a step from pointers to a node and to an argument. It returns a slice of envelopes.
@@ -70,33 +73,36 @@ type Role uint8
 
 // The roles.
 const (
-	uncached Role = iota
-	// Local has the same number of listed arguments for each actor of its group, in the order of the actors.
+	uncached Role = iota // an ordinary action
+	// Local needs no message. It has the same number of fixed arguments for each actor of its group, in their order.
 	Local
+	// Receives delivers a message.
 	Receives
+	// ReceivesAgain delivers the head of a duplicating FIFO queue, and leaves it there.
 	ReceivesAgain
+	// Loses drops a message of a lossy network.
 	Loses
 )
 
 // AddGroup declares nodes and their network. parts returns the slice of nodes of a state, and a pointer to its network.
 // Only the first call's a is used. After a mistake, which Build reports, the group has no actors.
 func (d *Definition) AddGroup(a *Actors, parts func(State) (nodes, network any)) *Group {
-	d.change("a group of actors")
+	d.mustBeOpen("a group of actors")
 	g, network, err := d.locate(parts)
 	switch {
 	case err != nil:
-	case d.group == nil:
-		d.group, a.networkField = a, network
-	case network != d.group.networkField:
+	case d.system == nil:
+		d.system, a.networkField = a, network
+	case network != d.system.networkField:
 		err = errors.New("all roles must share one network")
-	case slices.ContainsFunc(d.group.groups, func(other *Group) bool { return !d.isRole(g) || !d.isRole(other) || other.field == g.field }):
+	case slices.ContainsFunc(d.system.groups, func(other *Group) bool { return !d.isRole(g) || !d.isRole(other) || other.field == g.field }):
 		err = errors.New(`it has two groups of actors: give each its own field with the tag model:"role"`)
 	}
 	if err != nil {
 		d.Fail("NewActors: %w", err)
 		return &Group{d: d}
 	}
-	d.group.groups = append(d.group.groups, g)
+	d.system.groups = append(d.system.groups, g)
 	return g
 }
 
@@ -175,7 +181,7 @@ func (g *Group) Has(actor int) bool { return uint(actor-g.First) < uint(g.Count)
 
 // ClaimNetwork reports whether the caller is the first to receive from the network, and so has to add its losses.
 func (g *Group) ClaimNetwork() (first bool) {
-	if a := g.d.group; a != nil {
+	if a := g.d.system; a != nil {
 		first, a.claimed = !a.claimed, true
 	}
 	return first
@@ -183,7 +189,7 @@ func (g *Group) ClaimNetwork() (first bool) {
 
 // ClaimQueue panics if another actor has also sent the receiver an anonymous message on a FIFO network.
 func (g *Group) ClaimQueue(from, to int) {
-	if other, _ := g.d.group.queues.LoadOrStore(to, from); other != from {
+	if other, _ := g.d.system.queues.LoadOrStore(to, from); other != from {
 		panic(fmt.Sprintf("a FIFO network needs the senders: the anonymous messages of n%d and n%d to n%d would share one queue, "+
 			"which hides the race between them. Use Send instead of SendAnonymously", other, from, to))
 	}
@@ -201,7 +207,7 @@ func (g *Group) SetReceiver(r *Rule) {
 func (g *Group) SetReceiverOf(kind string, r *Rule) {
 	switch {
 	case g.Count == 0:
-	case g.d.group.Kind == nil:
+	case g.d.system.Kind == nil:
 		g.d.Fail("On(%q): a message needs a field Kind: a string, or an integer with a String method", kind)
 	case g.byKind[kind] != nil:
 		g.d.Fail("On(%q): %s has a handler for this kind already", kind, g.Name)
@@ -234,24 +240,24 @@ func kindName(kind reflect.Value) string {
 func (r *Rule) SetRole(role Role, g *Group, handle Handler) {
 	r.role, r.group, r.handle = role, g, handle
 	if role == Local && g.Count > 0 {
-		r.firstLocal = g.locals
-		g.locals += r.listed / g.Count
+		r.firstEffect = g.locals
+		g.locals += r.fixedArguments / g.Count
 	}
 }
 
 // checkRoles reports the fields of roles that have no actors, and symmetric actors of different roles.
 func (d *Definition) checkRoles() {
-	if d.group == nil {
+	if d.system == nil {
 		return
 	}
 	for f := range d.typ.Fields() {
-		declared := slices.ContainsFunc(d.group.groups, func(g *Group) bool { return g.Name == f.Name })
+		declared := slices.ContainsFunc(d.system.groups, func(g *Group) bool { return g.Name == f.Name })
 		if value.IsRole(f) && !declared {
 			d.Fail(`the field %s has the tag model:"role", but no call of NewActors`, f.Name)
 		}
 	}
 	for _, domain := range d.domains {
-		for _, g := range d.group.groups {
+		for _, g := range d.system.groups {
 			if domain.Type.Name() != actorType || !d.isRole(g) {
 				continue
 			}

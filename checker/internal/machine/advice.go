@@ -1,5 +1,8 @@
 package machine
 
+// This file tells the author of a slow model what to change. It looks at a sample of the states after the search, and
+// has no influence on the verdict.
+
 import (
 	"cmp"
 	"fmt"
@@ -22,7 +25,7 @@ func (a *audit) advise(r *checker.Result) (advice []string) {
 	defer func() { _ = recover() }() // After a violation, the model may panic in a state of the sample.
 	s, states := a.setup, a.sample.list(examinedStates)
 	w := s.newWorker()
-	w.unnumbered = true
+	w.skipsArgs = true
 	if s.parts != nil {
 		advice = a.adviseActors(w, states, r)
 	}
@@ -39,6 +42,7 @@ func (a *audit) advise(r *checker.Result) (advice []string) {
 	return advice
 }
 
+// adviseActors names the functions that keep a model with actors from using its cache.
 func (a *audit) adviseActors(w *Worker, states []string, result *checker.Result) (advice []string) {
 	add := func(names []string, format string) {
 		if names != nil {
@@ -85,9 +89,10 @@ func isReached(r *checker.Result, name string) bool {
 // readsMessages reports whether a function reads the messages of a state.
 func (c *cache) readsMessages(f predicate, state string) bool {
 	c.enter(stringBytes(state))
-	return c.try(&verdictTable{evaluate: func() verdict { return verdict{safe: f.holds(c.private())} }}, &c.current, readsLength).panics
+	return c.tryEvaluate(&verdictTable{evaluate: func() verdict { return verdict{safe: f.holds(c.copyForEvaluation())} }}, &c.current, readsLength).panics
 }
 
+// adviseFields names the fields of the state that are slow to copy or to encode.
 func (a *audit) adviseFields(w *Worker, states []string) (advice []string) {
 	d := w.d
 	paths := value.CostlyFields(d.typ)
@@ -129,7 +134,7 @@ func profile(w *Worker, states []string, result *checker.Result) (advice []strin
 	}
 	for _, p := range w.d.properties {
 		if p.State != nil && !isReached(result, p.Name) {
-			costs = append(costs, &cost{name: "property " + p.Name, run: func() { p.State(w.begin()) }})
+			costs = append(costs, &cost{name: "property " + p.Name, run: func() { p.State(w.resetWork()) }})
 		}
 	}
 	const rounds = 3 // The shortest counts, since the others may have been interrupted.

@@ -1,5 +1,8 @@
 package machine
 
+// This file builds a Go value of the state from its parts, for the functions that need a whole state. disassemble.go
+// is the inverse.
+
 import (
 	"reflect"
 	"unsafe"
@@ -10,19 +13,22 @@ import (
 // assembler builds a state without messages from parts that are decoded only once. Most such states differ from the
 // previous one in a single node.
 type assembler struct {
-	state   State // shares memory with the parts, so functions get only copies of it
-	frame   *part
-	nodes   []*part
-	places  []State         // of the nodes in state
+	state State // shares memory with the parts, so functions get only copies of it
+	// frame and nodes are the parts that state has now.
+	frame *part
+	nodes []*part
+
+	places  []State         // of the nodes in state, by actor
 	others  []reflect.Value // the fields of state that hold no nodes
 	fields  []int           // their indexes
-	decoder value.Scratch   // is replaced when the cache forgets the parts, and never reset
+	network stateField
+	ofFrame []stateField // the fields that hold neither nodes nor the network
 
-	network   stateField
-	ofFrame   []stateField
-	envelopes []State
+	decoder   value.Scratch // is replaced when the cache forgets the parts, and never reset
+	envelopes []State       // a buffer of assembleFor
 }
 
+// stateField locates and encodes one field of a state.
 type stateField struct {
 	offset uintptr
 	codec  *value.Codec
@@ -30,12 +36,15 @@ type stateField struct {
 
 func (f stateField) in(s State) State { return unsafe.Add(s, f.offset) }
 
+// prepareAssembler finds the fields of the state for a new cache.
 func (c *cache) prepareAssembler() {
 	d := c.w.d
 	a := &assembler{state: d.Decode(stringBytes(d.starts[0])), nodes: make([]*part, len(c.groupOf))}
 	holdsNodes := map[int]bool{}
 	for actor, g := range c.groupOf {
-		a.places, holdsNodes[g.field] = append(a.places, value.Field(d.value(a.state), g.field).Index(actor-g.First).Addr().UnsafePointer()), true
+		node := value.Field(d.value(a.state), g.field).Index(actor - g.First)
+		a.places = append(a.places, node.Addr().UnsafePointer())
+		holdsNodes[g.field] = true
 	}
 	for f, field := range value.Fields(d.value(a.state)) {
 		if !holdsNodes[f.Index[0]] {
@@ -94,6 +103,7 @@ func (c *cache) assembleFor(w *Worker, s *parts) {
 	w.prepareCopies()
 }
 
+// decode sets p.decoded to a value of type t.
 func (c *cache) decode(p *part, encoded []byte, t reflect.Type, codec *value.Codec) {
 	v := reflect.New(t)
 	c.assembler.decoder.Decode(encoded, codec, v.UnsafePointer())

@@ -1,8 +1,11 @@
 package machine
 
+// This file presents a state to readers and to queries: as a list of fields, as text, and as an environment of names.
+
 import (
 	"fmt"
 	"reflect"
+	"strings"
 
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/value"
@@ -61,6 +64,7 @@ func (d *Definition) visitFields(state State, visit func(path string, v reflect.
 	}
 }
 
+// env returns the names that a query may use in an encoded state.
 func (d *Definition) env(state []byte) map[string]any {
 	s := d.value(d.Decode(state))
 	env := map[string]any{"state": value.Plain(s)}
@@ -83,4 +87,13 @@ func (d *Definition) viewsOf(state []byte) (views []contract.Field) {
 		views = append(views, contract.Field{Path: v.name, Value: text})
 	}
 	return views
+}
+
+// text returns an encoded state as one line.
+func (d *Definition) text(state []byte) string {
+	var parts []string
+	for _, f := range d.Describe(state) {
+		parts = append(parts, f.Path+": "+f.Value)
+	}
+	return "{" + strings.Join(parts, ", ") + "}"
 }

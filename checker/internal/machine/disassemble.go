@@ -1,5 +1,8 @@
 package machine
 
+// This file finds the parts of the state that an ordinary action has produced in a model with actors. It is the
+// inverse of assemble.go.
+
 import (
 	"unsafe"
 
@@ -16,6 +19,7 @@ func (c *cache) disassemble(state State, s *parts) {
 	envelopes, n, order := network.codec.Gathered(network.in(state))
 	c.disassembleMessages(envelopes, n, order, s)
 
+	// Encode the frame, as parts.go lays it out.
 	faults := unsafe.String((*byte)(network.in(state)), faultBytes)
 	c.buffer = append(append(c.buffer[:0], faults...), 0)
 	if n > 0 && order != impliedOrder(faults) {
@@ -30,6 +34,7 @@ func (c *cache) disassemble(state State, s *parts) {
 	}
 }
 
+// disassembleNodes sets the parts of a group's nodes, which are in the field at nodes.
 func (c *cache) disassembleNodes(nodes State, g *Group, s *parts) {
 	if isSlice := g.length != nil; isSlice {
 		list := *(*[]struct{})(nodes)
@@ -51,6 +56,7 @@ func (c *cache) disassembleNodes(nodes State, g *Group, s *parts) {
 	}
 }
 
+// disassembleMessages sets the parts of the n messages in the array at envelopes.
 func (c *cache) disassembleMessages(envelopes State, n int, order value.Order, s *parts) {
 	codec, known, messages := c.plain.message, c.current.messages, s.messages[:0]
 	if order != c.current.frame.frame.order {

@@ -1,5 +1,7 @@
 package machine
 
+// A search stores an empty slice as nil. This file tests that the pass of a large model does not depend on that.
+
 import (
 	"fmt"
 	"slices"
@@ -9,10 +11,8 @@ import (
 	"github.com/quorate/quorate/checker/internal/value"
 )
 
-// A search stores an empty slice as nil. This file tests that the pass of a large model does not depend on that.
-
-// emptied reports whether the search has stored an empty slice as nil.
-func (a *audit) emptied() bool {
+// storedEmptyAsNil reports whether the search has stored an empty slice as nil.
+func (a *audit) storedEmptyAsNil() bool {
 	var scratch value.Scratch
 	var encoded []byte
 	for _, s := range a.setup.d.initial {
@@ -54,13 +54,13 @@ func (a *audit) testEmptySlices(r *checker.Result) error {
 func (a *audit) distinguishesNil() []Warning {
 	const sampled, mostCompared = 1024, 4096
 	d := a.setup.d
-	decoder, merging, strict := a.setup.newWorker(), d.auditor(a.setup.drop), d.auditor(a.setup.drop)
+	decoder, merging, strict := a.setup.newWorker(), d.newProbe(a.setup.drop), d.newProbe(a.setup.drop)
 	strict.scratch.Strict = true
 	var scratch value.Scratch
 	stored := func(state []byte) []byte { return scratch.Append(nil, d.codec, d.Decode(state)) }
 	outcomeIn := func(w *Worker, state []byte) outcome {
 		var steps uint64
-		o := w.observe(string(state), func(s *Step) { steps += store.HashBytes(stored(s.State), uint64(s.Action)) })
+		o := w.outcomeOf(string(state), func(s *Step) { steps += store.HashBytes(stored(s.State), uint64(s.Action)) })
 		o.steps = steps
 		return o
 	}
@@ -74,7 +74,7 @@ func (a *audit) distinguishesNil() []Warning {
 		note(&Step{State: strict.scratch.Append(nil, d.codec, initial)})
 	}
 	for _, state := range append(a.rareStates(), a.sample.list(sampled)...) {
-		strict.observe(string(decoder.plainOf(stringBytes(state))), note)
+		strict.outcomeOf(string(decoder.plainOf(stringBytes(state))), note)
 	}
 	for _, state := range emptied {
 		if outcomeIn(strict, state) != outcomeIn(merging, stored(state)) {
@@ -86,7 +86,7 @@ func (a *audit) distinguishesNil() []Warning {
 
 // searchWithEmptySlices confirms the verdicts in a search that keeps nil and empty slices apart, and has the symmetry of the first.
 func (a *audit) searchWithEmptySlices(r *checker.Result) error {
-	d, w := a.setup.d, a.setup.d.auditor(a.setup.drop)
+	d, w := a.setup.d, a.setup.d.newProbe(a.setup.drop)
 	w.scratch.Strict = true
 	holding, reached := d.verdictsOf(r)
 	canonical := func(state []byte) []byte {
@@ -117,7 +117,7 @@ func (a *audit) searchWithEmptySlices(r *checker.Result) error {
 		for _, to := range ends {
 			state := all[from:to]
 			from = to
-			o := w.observe(state, add)
+			o := w.outcomeOf(state, add)
 			merged = merging.Append(merged[:0], d.codec, w.parent)
 			if wrong := o.violated.And(holding); wrong.Any() {
 				return a.unconfirmed(wrong, "is violated in or after the state "+d.text(merged))

@@ -1,5 +1,9 @@
 package machine
 
+// This file turns the fairness that a model declares into the conditions of package liveness. A fair action with
+// several arguments has two readings: each argument must get its turn, or any will do. If a model leaves that open
+// and the verdict depends on it, it gets a warning.
+
 import (
 	"fmt"
 	"slices"
@@ -27,22 +31,29 @@ const (
 	otherSenders = 1<<senderBits - 1
 )
 
+// ruleFairness is the fairness that a model declares for one action.
+type ruleFairness struct {
+	fair, strong bool  // strong implies fair
+	scope        Scope // 0 if the model has declared none
+	inProcess    bool  // it is fair together with other actions: see AddProcess
+}
+
 // SetFair makes the action weakly or strongly fair.
 func (r *Rule) SetFair(strong bool) {
-	r.owner.change("the fairness of " + r.name)
+	r.owner.mustBeOpen("the fairness of " + r.name)
 	r.fair, r.strong = true, strong
 }
 
 // SetScope declares the scope of the action's fairness.
 func (r *Rule) SetScope(scope Scope) {
 	d := r.owner
-	d.change("the fairness of " + r.name)
+	d.mustBeOpen("the fairness of " + r.name)
 	switch {
 	case scope == PerLink && (r.received == nil || !r.fair):
 		d.Fail("PerLink of %s needs an action of Receive, and must follow Fair or StronglyFair", r.name)
 	case !r.fair:
 		d.Fail("PerArgument and AnyArgument of %s must follow Fair or StronglyFair", r.name)
-	case scope == PerArgument && r.listed < 0:
+	case scope == PerArgument && r.fixedArguments < 0:
 		d.Fail("PerArgument of %s needs a fixed list of arguments: use Action or ActorAction", r.name)
 	case r.scope != 0 && r.scope != scope:
 		d.Fail("%s may have only one of PerArgument, AnyArgument and PerLink", r.name)
@@ -53,8 +64,8 @@ func (r *Rule) SetScope(scope Scope) {
 
 // AddProcess makes the union of some actions weakly fair, for each actor.
 func (d *Definition) AddProcess(rules []*Rule) {
-	d.change("a fair process")
-	if len(rules) == 0 || slices.ContainsFunc(rules, func(r *Rule) bool { return r.owner != d || r.actors != rules[0].actors }) {
+	d.mustBeOpen("a fair process")
+	if len(rules) == 0 || slices.ContainsFunc(rules, func(r *Rule) bool { return r.owner != d || r.hasActor != rules[0].hasActor }) {
 		d.Fail("a fair process needs actions of this model, of which either all or none belong to actors")
 		return
 	}
@@ -69,10 +80,10 @@ func (r *Rule) isFair() bool { return r.fair || r.inProcess }
 // hasAlternatives reports whether an actor, or the environment, has several listed arguments to choose from.
 func (r *Rule) hasAlternatives() bool {
 	seen := map[int]bool{}
-	for i := range r.listed {
-		seen[r.actorOf(r.values[i])] = true
+	for i := range r.fixedArguments {
+		seen[r.actorOf(r.arguments[i])] = true
 	}
-	return len(seen) < r.listed
+	return len(seen) < r.fixedArguments
 }
 
 // fairness returns the liveness properties with their assumptions, or nil if there are none. The actions in regrouped
@@ -103,9 +114,9 @@ func (d *Definition) fairness(regrouped ...*Rule) *contract.Liveness {
 			conditions, scope = d.perLink(r), " on each link"
 		case r.hasAlternatives() && r.scope != AnyArgument && !slices.Contains(regrouped, r):
 			conditions, scope = perArgument(r), " for each argument"
-		case r.listed >= 0 && !r.hasAlternatives():
+		case r.fixedArguments >= 0 && !r.hasAlternatives():
 			conditions = perArgument(r)
-			if r.listed > 1 {
+			if r.fixedArguments > 1 {
 				scope = " for each actor"
 			}
 		default:
@@ -125,6 +136,7 @@ func (d *Definition) fairness(regrouped ...*Rule) *contract.Liveness {
 	return live
 }
 
+// conditionOf returns a condition that a step of any of the rules meets, if it is among steps.
 func conditionOf(name string, steps contract.StepSet, rules ...*Rule) contract.Fairness {
 	for _, r := range rules {
 		steps.Actions = append(steps.Actions, contract.ActionID(r.id))
@@ -132,8 +144,9 @@ func conditionOf(name string, steps contract.StepSet, rules ...*Rule) contract.F
 	return contract.Fairness{Name: name, Steps: []contract.StepSet{steps}}
 }
 
+// perArgument returns a condition for each fixed argument of an action.
 func perArgument(r *Rule) (conditions []contract.Fairness) {
-	for n := range uint32(r.listed) {
+	for n := range uint32(r.fixedArguments) {
 		conditions = append(conditions, conditionOf(r.Label(n), contract.StepSet{Mask: 1<<32 - 1, Args: n}, r))
 	}
 	return conditions
@@ -141,10 +154,10 @@ func perArgument(r *Rule) (conditions []contract.Fairness) {
 
 // perActor returns a condition for each actor that may take one of the actions, and describes that scope.
 func (d *Definition) perActor(name string, rules []*Rule) (conditions []contract.Fairness, scope string) {
-	if !rules[0].actors || len(d.actors) == 0 {
+	if !rules[0].hasActor || len(d.actorNames) == 0 {
 		return []contract.Fairness{conditionOf(name, contract.StepSet{}, rules...)}, ""
 	}
-	for actor, actorName := range d.actors {
+	for actor, actorName := range d.actorNames {
 		if slices.ContainsFunc(rules, func(r *Rule) bool { return r.takesFor(actor) }) {
 			conditions = append(conditions, conditionOf(name+" by "+actorName, contract.StepSet{Processes: []int{actor}}, rules...))
 		}
@@ -152,8 +165,9 @@ func (d *Definition) perActor(name string, rules []*Rule) (conditions []contract
 	return conditions, " for each actor"
 }
 
+// perLink returns a condition for each pair of a sender and a receiver.
 func (d *Definition) perLink(r *Rule) (conditions []contract.Fairness) {
-	for to, receiver := range d.actors {
+	for to, receiver := range d.actorNames {
 		if !r.takesFor(to) {
 			continue
 		}
@@ -161,7 +175,7 @@ func (d *Definition) perLink(r *Rule) (conditions []contract.Fairness) {
 			steps := contract.StepSet{Processes: []int{to}, Mask: otherSenders, Args: from}
 			return conditionOf(r.name+" from "+sender+" to "+receiver, steps, r)
 		}
-		for from, sender := range d.actors {
+		for from, sender := range d.actorNames {
 			conditions = append(conditions, link(uint32(from), sender))
 		}
 		conditions = append(conditions, link(otherSenders, "nobody"))
@@ -177,7 +191,7 @@ func (d *Definition) concludeLiveness(r *liveness.Result, violates func([]contra
 	var f findings
 	f.warn(d.scopeWarnings(r.Status == report.Violated, violates)...)
 	if r.Status == report.Holds {
-		d.accountForSteps(&f)
+		d.addStepFindings(&f)
 		for _, rule := range d.unstatedRefusals(true) {
 			f.warn(refusalWarning(rule, ""))
 		}
@@ -204,7 +218,7 @@ func (d *Definition) scopeWarnings(violated bool, violates func([]contract.Fairn
 	}
 	for _, r := range decisive {
 		warnings = append(warnings, Warning{
-			Finding: fmt.Sprintf("the fairness of %s forces a step with each argument, such as %s; if any argument will do, %s", r.placed(), r.Label(0), other),
+			Finding: fmt.Sprintf("the fairness of %s forces a step with each argument, such as %s; if any argument will do, %s", r.nameAndSite(), r.Label(0), other),
 			Remedy:  "After Fair, call AnyArgument if the arguments are alternatives or outcomes, or PerArgument if each must get its turn",
 		})
 	}

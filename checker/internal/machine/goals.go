@@ -1,9 +1,11 @@
 package machine
 
-import "github.com/quorate/quorate/checker/contract"
-
+// This file stops evaluating the goals that a search has reached.
+//
 // One state or step is enough for a goal. So a worker of a search skips the goals that it has reached. That saves more
 // than their own time: a goal that reads the messages, or a goal of steps, keeps the worker from using its cache.
+
+import "github.com/quorate/quorate/checker/contract"
 
 // stateGoals returns the goals of states.
 func (d *Definition) stateGoals() (goals contract.PropSet) {
@@ -19,22 +21,22 @@ func (d *Definition) stateGoals() (goals contract.PropSet) {
 func (w *Worker) checkOnce(state []byte) (violated, reached contract.PropSet) {
 	violated, reached = w.Check(state)
 	if reached.Any() {
-		w.skipped = w.skipped.Or(reached)
+		w.skippedGoals = w.skippedGoals.Or(reached)
 		if w.cache != nil {
 			w.cache.ofProperties.reset()
 		}
 	}
-	return violated, w.skipped
+	return violated, w.skippedGoals
 }
 
 // skipStepGoals stops evaluating the goals that steps have reached. It must be called between two states.
 func (w *Worker) skipStepGoals() {
-	w.skipped, w.reachedBySteps = w.skipped.Or(w.reachedBySteps), contract.PropSet{}
+	w.skippedGoals, w.reachedBySteps = w.skippedGoals.Or(w.reachedBySteps), contract.PropSet{}
 	for i, p := range w.d.properties {
-		if p.State == nil && !w.skipped.Has(i) {
+		if p.State == nil && !w.skippedGoals.Has(i) {
 			return
 		}
 	}
-	w.ofSteps, w.scratch.Lasting, w.plain = false, false, len(w.bounds) == 0
+	w.checksSteps, w.scratch.Lasting, w.skipsChecks = false, false, len(w.bounds) == 0
 	w.step.Reached = contract.PropSet{}
 }

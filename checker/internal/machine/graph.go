@@ -1,13 +1,15 @@
 package machine
 
+// This file is a plain breadth-first search that keeps its graph, for the audit's questions about a small model.
+
 import "github.com/quorate/quorate/checker/contract"
 
 // stateGraph is the result of a search that an audit runs itself. States are numbered in the order of their discovery.
 type stateGraph struct {
-	states       []string
-	predecessors [][]int
-	cut          []int // the states with a step that a bound excludes
-	violated     contract.PropSet
+	states       []string         // in the worker's encoding
+	predecessors [][]int          // by state
+	cut          []int            // the states with a step that a bound excludes
+	violated     contract.PropSet // the selected properties that ended the search
 	// complete is not set if the search has met a violation, a panic or its limit.
 	complete bool
 }
@@ -15,7 +17,7 @@ type stateGraph struct {
 // explore searches up to the given number of states with a worker, and with the symmetry of the audited search.
 func (a *audit) explore(w *Worker, most int) (g stateGraph) {
 	defer func() { _ = recover() }() // The worker may take steps that the model does not expect.
-	w.unnumbered = true
+	w.skipsArgs = true
 	sorter, numbers := a.setup.newWorker(), map[string]int{}
 	number := func(state []byte) int {
 		if a.Symmetry {

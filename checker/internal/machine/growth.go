@@ -1,5 +1,7 @@
 package machine
 
+// This file helps with a search that has reached its limit, by naming the fields that may make the model infinite.
+
 import (
 	"maps"
 	"math/rand/v2"
@@ -10,10 +12,10 @@ import (
 
 // growing returns the fields that seem to have no limit. It visits states depth first, in a random order, and
 // reports the fields that reach a new maximum in each quarter of that search.
-func (d *Definition) growing(drop dropped) (fields []string) {
+func (d *Definition) growing(drop droppedGuard) (fields []string) {
 	defer func() { _ = recover() }() // The model may panic in a state that the search has not reached.
 	const quarters, statesPerQuarter, maxBytes = 4, 400, 64 << 20
-	w, random := d.auditor(drop), rand.New(rand.NewPCG(1, 1))
+	w, random := d.newProbe(drop), rand.New(rand.NewPCG(1, 1))
 	stack, seen, bytes := slices.Clone(d.starts), maps.Clone(d.isStart), 0
 	largest, growth := map[string]uint64{}, map[string]int{}
 	for range quarters {

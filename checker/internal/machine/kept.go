@@ -1,5 +1,11 @@
 package machine
 
+// This file warns of functions that wait for the messages of a duplicating network to leave.
+//
+// A duplicating network without order keeps every delivered message. A function may read it as the history of all that
+// were sent. One that takes them to be in flight waits in vain for them to leave. The audit tells these apart by calling
+// the function with fewer or other messages, since the reader of a history depends on their contents or their exact number.
+
 import (
 	"fmt"
 	"reflect"
@@ -9,10 +15,6 @@ import (
 	"github.com/quorate/quorate/checker/internal/value"
 )
 
-// A duplicating network without order keeps every delivered message. A function may read it as the history of all that
-// were sent. One that takes them to be in flight waits in vain for them to leave. The audit tells these apart by calling
-// the function with fewer or other messages, since the reader of a history depends on their contents or their exact number.
-
 // keptSample is the number of states in which a large model's functions are tried.
 const keptSample = 512
 
@@ -21,14 +23,15 @@ type keptAudit struct {
 	d        *Definition
 	network  *network
 	worker   *Worker
-	states   []string // in the plain encoding
-	messages []reflect.Value
+	states   []string        // in the plain encoding
+	messages []reflect.Value // the result of someMessages
 }
 
 // messageEdit returns a list of envelopes in place of another, which it may modify.
 type messageEdit func(envelopes reflect.Value) reflect.Value
 
-func (a *audit) accountForKept(f *findings, distinct uint64) {
+// checkKeptMessages tests the properties and bounds against each network that may keep its messages.
+func (a *audit) checkKeptMessages(f *findings, distinct uint64) {
 	d := a.setup.d
 	for _, n := range d.networks {
 		mayKeep := slices.ContainsFunc(d.initial, func(s State) bool { return n.faults(s).keepsDelivered() })
@@ -40,7 +43,7 @@ func (a *audit) accountForKept(f *findings, distinct uint64) {
 			f.assumptions = append(f.assumptions, stays)
 		}
 		k, w, most := &keptAudit{d: d, network: n, worker: d.NewWorker()}, a.setup.newWorker(), keptSample
-		k.worker.unnumbered = true
+		k.worker.skipsArgs = true
 		if distinct <= smallModel {
 			most = smallModel
 		}
@@ -50,7 +53,7 @@ func (a *audit) accountForKept(f *findings, distinct uint64) {
 		if slices.ContainsFunc(k.states, k.mayEmpty) {
 			continue
 		}
-		for _, name := range k.awaiting(a.Selected) {
+		for _, name := range k.assumingInFlight(a.Selected) {
 			f.warn(Warning{
 				Name:    "kept messages in " + name,
 				Finding: fmt.Sprintf("%s depends on the network becoming empty or shorter, but %s", name, stays),
@@ -60,12 +63,13 @@ func (a *audit) accountForKept(f *findings, distinct uint64) {
 	}
 }
 
+// mayEmpty reports whether the faults of a state let messages leave the network.
 func (k *keptAudit) mayEmpty(state string) bool {
 	return k.network.faults(k.d.Decode(stringBytes(state))) != Faults{Duplicating: true}
 }
 
-// awaiting returns the properties and bounds that take the messages to be in flight.
-func (k *keptAudit) awaiting(selected contract.PropSet) (names []string) {
+// assumingInFlight returns the properties and bounds that take the messages to be in flight.
+func (k *keptAudit) assumingInFlight(selected contract.PropSet) (names []string) {
 	for i, p := range k.d.properties {
 		// A goal that is not reached fails by itself.
 		if selected.Has(i) && p.Kind != contract.Sometimes && k.isPostponed(k.asInvariant(&p)) {
@@ -113,6 +117,7 @@ func (k *keptAudit) isExcused(claim func(State) bool, state string) bool {
 	return !k.holds(claim, state, firstMessages(0)) && k.holds(claim, state, unchanged)
 }
 
+// excused returns the states in which a claim is excused.
 func (k *keptAudit) excused(claim func(State) bool) []string {
 	return slices.DeleteFunc(slices.Clone(k.states), func(state string) bool { return !k.isExcused(claim, state) })
 }
@@ -191,7 +196,7 @@ func (k *keptAudit) deliverAll(claim func(State) bool, excused []string) (recove
 
 // needsAgreement reports whether a claim holds without messages in each of some states, once all nodes of a role equal any one.
 func (k *keptAudit) needsAgreement(claim func(State) bool, excused []string) bool {
-	return k.d.group != nil && slices.ContainsFunc(k.d.group.groups, func(g *Group) bool {
+	return k.d.system != nil && slices.ContainsFunc(k.d.system.groups, func(g *Group) bool {
 		for i := range g.Count {
 			withEqualNodes := func(s State) bool {
 				nodes := value.Field(k.d.value(s), g.field)
@@ -230,6 +235,7 @@ func (k *keptAudit) holds(f func(State) bool, state string, edit messageEdit) bo
 
 func unchanged(envelopes reflect.Value) reflect.Value { return envelopes }
 
+// firstMessages keeps only that many messages.
 func firstMessages(most int) messageEdit {
 	return func(envelopes reflect.Value) reflect.Value {
 		n := min(most, envelopes.Len())
@@ -237,6 +243,7 @@ func firstMessages(most int) messageEdit {
 	}
 }
 
+// copiesOf replaces each item by the given one.
 func copiesOf(one reflect.Value) messageEdit {
 	return func(list reflect.Value) reflect.Value {
 		for _, item := range list.Seq2() {

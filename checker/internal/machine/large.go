@@ -1,5 +1,10 @@
 package machine
 
+// This file handles the states whose encoding is larger than the engine's fixed size.
+//
+// A state W holds an encoding and zeros. If the encoding does not fit, W holds its hash, as explore.Oversized
+// describes. A breadth-first search stores such encodings itself. For other searches, they stay in a table.
+
 import (
 	"crypto/sha256"
 	"errors"
@@ -14,17 +19,16 @@ import (
 	"github.com/quorate/quorate/checker/internal/store"
 )
 
-// A state W holds an encoding and zeros. If the encoding does not fit, W holds its hash, as explore.Oversized
-// describes. A breadth-first search stores such encodings itself. For other searches, they stay in a table.
-
+// digest is the start of the SHA-256 of an encoding.
 type digest [16]byte
 
+// largeStates is the table of encodings by their digests, which all workers share. It only grows.
 type largeStates struct {
 	shards [64]struct {
 		sync.Mutex
 		states map[digest]string
 	}
-	bytes atomic.Uint64
+	bytes atomic.Uint64 // an estimate of its memory
 }
 
 func (l *largeStates) add(key digest, state []byte) {
@@ -85,6 +89,7 @@ func (s *spec[W]) pack(w *W, state []byte, queued bool) {
 	b[len(b)-1] = 1
 }
 
+// unpack is the inverse of pack. Zeros may follow the encoding.
 func (s *spec[W]) unpack(w *W) []byte {
 	if b := bytesOf(w); b[len(b)-1] == 0 {
 		return b

@@ -1,5 +1,12 @@
 package machine
 
+// This file is the fast path of a search with actors. If all parts of a state are in the dictionaries, its encoding
+// is a list of 16-bit numbers:
+//
+//	frame, node 0, node 1, …, message, message, …
+//
+// A successor is then made by editing a copy of that list. cache.applyToParts handles every other case.
+
 import (
 	"encoding/binary"
 	"slices"
@@ -11,16 +18,17 @@ import (
 // numberedState is the current state if all of its parts have numbers, as they usually do. A search then makes a
 // successor by editing the encoding.
 type numberedState struct {
-	encoded []byte // nil if the state is of another kind, or its steps need more than cached verdicts
-	key     uint64 // of the frame and the nodes
-	order   value.Order
+	encoded []byte      // nil if the state is of another kind, or its steps need more than cached verdicts
+	key     uint64      // of the frame and the nodes
+	order   value.Order // of the network
 }
 
+// prepareNumbered enables the fast path for the current state, if it applies.
 func (c *cache) prepareNumbered(state []byte) {
 	s, w := &c.current, c.w
 	c.numbered.encoded = nil
 	allNumbered := len(state) == 2*(1+len(s.nodes)+len(s.messages))
-	if allNumbered && w.searching && !w.ofSteps && !c.verifying {
+	if allNumbered && w.searching && !w.checksSteps && !c.verifying {
 		c.numbered = numberedState{state, s.key(readsNothing), s.frame.frame.order}
 	}
 }
@@ -29,22 +37,22 @@ func (c *cache) prepareNumbered(state []byte) {
 // its index is -1.
 func (c *cache) apply(e *effect, actor, removed int) {
 	from, w := &c.numbered, c.w
-	record := c.record
+	record := c.monitorChange
 	if from.encoded == nil || e != nil && !e.numbered || record != nil && !record.numbered {
 		c.applyToParts(e, actor, removed)
 		return
 	}
 	s := &w.step
-	if !w.plain {
+	if !w.skipsChecks { // The bounds need a cached verdict, whose key follows from the current one.
 		key, length := from.key, len(c.current.messages)
 		if removed >= 0 {
 			length--
 		}
 		if record != nil {
-			key += record.change
+			key += record.hashDelta
 		}
 		if e != nil {
-			key, length = key+e.change, length+len(e.sent)
+			key, length = key+e.hashDelta, length+len(e.sent)
 			if from.order == value.Set {
 				length -= c.repeated(e.sent)
 			}

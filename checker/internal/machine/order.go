@@ -1,5 +1,8 @@
 package machine
 
+// This file gives the arguments of an action a fixed order where the user's function lists them in a varying one, so
+// that a search and its checkpoints repeat.
+
 import (
 	"math/rand/v2"
 	"slices"
@@ -14,13 +17,13 @@ func (d *Definition) findUnordered() {
 	defer func() { _ = recover() }() // The search will meet the same panic, and report the path to it.
 	const walks, repeats = 4, 4
 	w, random := d.NewWorker(), rand.New(rand.NewPCG(1, 1))
-	w.unnumbered, w.scratch.Strict = true, true // Strict shuffles maps.
+	w.skipsArgs, w.scratch.Strict = true, true // Strict shuffles maps.
 	for range walks {
 		state := d.starts[random.IntN(len(d.starts))]
 		for range SampleSteps / 2 {
 			w.load(stringBytes(state))
 			for _, r := range d.rules {
-				if !r.chosen || r.unordered {
+				if !r.userChooses || r.unordered {
 					continue
 				}
 				first, n := r.typed.arguments(w), repeats
@@ -48,7 +51,7 @@ func (d *Definition) findUnordered() {
 
 // arguments returns the encoded arguments that the action has in the worker's state.
 func (a *action[S, P]) arguments(w *Worker) []string {
-	return encodeAll(a.rule.codec, a.Choose((*S)(w.copyTo(w.source, sourceRole))))
+	return encodeAll(a.rule.codec, a.Choose((*S)(w.copyTo(w.chooserCopy, sourceRole))))
 }
 
 func encodeAll[P any](codec *value.Codec, list []P) []string {
@@ -69,6 +72,7 @@ func inOrder[P any](codec *value.Codec, list []P) []P {
 	return sorted
 }
 
+// sortingOrder returns the indexes of the keys, in the order of the keys.
 func sortingOrder(keys []string) []int {
 	order := make([]int, len(keys))
 	for i := range order {

@@ -1,5 +1,12 @@
 package machine
 
+// This file converts between the parts of a state and its two encodings.
+//
+// A search stores a state with actors as a list of parts: a frame, the nodes, and the sorted messages. The frame holds
+// the network's faults and all other fields. A part is encoded as its number in a frozen dictionary, or else as
+// unnumbered, its length and its plain encoding. Thus a state has the same encoding in every worker, process and run,
+// and a worker may forget whatever it has cached.
+
 import (
 	"encoding/binary"
 	"reflect"
@@ -11,11 +18,6 @@ import (
 	"github.com/quorate/quorate/checker/internal/value"
 )
 
-// A search stores a state with actors as a list of parts: a frame, the nodes, and the sorted messages. The frame holds
-// the network's faults and all other fields. A part is encoded as its number in a frozen dictionary, or else as
-// unnumbered, its length and its plain encoding. Thus a state has the same encoding in every worker, process and run,
-// and a worker may forget whatever it has cached.
-
 const (
 	unnumbered = 1<<16 - 1
 	// partBytes estimates the memory of a part without its encoding.
@@ -25,30 +27,41 @@ const (
 	frameHead  = faultBytes + 1
 )
 
-// part is a frame, a message, or the node of one actor.
+// part is a frame, a message, or the node of one actor. A cache has one part for each distinct value, so parts are
+// compared as pointers.
 type part struct {
-	number uint16
+	number uint16 // in the dictionary, or unnumbered
 	hash   uint64 // a random number that identifies the part in one cache
-	plain  string
+	plain  string // its encoding
 	// decoded is a node, or for a frame some state that has it. It is set when it is first needed.
 	decoded reflect.Value
 	memory  State // of decoded
 
-	// Of a node: its steps without a message, and a hash table of the others.
-	local      []*effect
-	deliveries effectTable
+	// Only the fields of the part's kind are set.
+	nodePart
+	messagePart
+	frame *frame
 
-	// Of a message. link and rank order messages like their plain encodings.
+	signatures []uint64 // one for each symmetric value, for symmetry.go; set when first needed
+}
+
+// nodePart holds the cached steps of a node.
+type nodePart struct {
+	local      []*effect   // the steps without a message, by Rule.firstEffect and argument; nil until computed
+	deliveries effectTable // by message
+}
+
+// messagePart holds what a search needs to know of a message without decoding it.
+type messagePart struct {
+	// link and rank order messages like their plain encodings. link stands for the sender and the receiver.
 	link       uint64
 	rank       int
 	lastOfLink uint16 // the highest number of a message on this link or an earlier one
 	to         int
-	envelope   State
-	receiver   *Rule             // the action that receives it, or nil
-	args       [Loses + 1]uint32 // 1 more than its number as an argument
-
-	frame      *frame
-	signatures []uint64
+	envelope   State // set by envelopeOf
+	receiver   *Rule // the action that receives it, or nil
+	// argumentNumbers has, for each Role, 1 more than the message's number as an argument, or 0 until that is needed.
+	argumentNumbers [Loses + 1]uint32
 }
 
 // frame is a decoded frame.
@@ -57,9 +70,10 @@ type frame struct {
 	order                    value.Order
 	// regular reports whether the order is the one that the faults imply.
 	regular bool
-	others  []string
+	others  []string // the encoded fields, as partCodecs.others divides them
 }
 
+// impliedOrder returns the order of a network with the given encoded faults: Lossy, Duplicating and FIFO.
 func impliedOrder(faults string) value.Order {
 	switch {
 	case faults[2] != 0:
@@ -79,23 +93,24 @@ type parts struct {
 // partTable holds the parts of one kind that a cache has met.
 type partTable struct {
 	dictionary []string // sorted; the numbers begin at 1
-	byNumber   []*part
+	byNumber   []*part  // nil for those not met yet
 	byPlain    map[string]*part
-	prepare    func(*part)
+	prepare    func(*part) // completes a new part
 }
 
 func newPartTable(dictionary []string, prepare func(*part)) partTable {
 	return partTable{dictionary, make([]*part, len(dictionary)+1), map[string]*part{}, prepare}
 }
 
+// intern returns the part with a plain encoding, and adds it if it is new.
 func (c *cache) intern(t *partTable, plain []byte) *part {
 	if p := t.byPlain[string(plain)]; p != nil {
 		return p
 	}
-	c.made++
-	p := &part{number: unnumbered, plain: string(plain), hash: store.HashWords([]uint64{c.made})}
+	c.partsMade++
+	p := &part{number: unnumbered, plain: string(plain), hash: store.HashWords([]uint64{c.partsMade})}
 	below, found := slices.BinarySearch(t.dictionary, p.plain)
-	p.rank = 2*below + 1
+	p.rank = 2*below + 1 // odd between two entries of the dictionary, and even for an entry
 	if found {
 		p.rank, p.number = p.rank+1, uint16(below+1)
 		t.byNumber[p.number] = p
@@ -126,7 +141,7 @@ func (c *cache) prepareMessage(p *part) {
 		if g.HasKinds() {
 			p.receiver = g.ReceiverOf(c.Kind(c.envelopeOf(p)))
 		}
-		if p.receiver == nil && c.w.reports {
+		if p.receiver == nil && c.w.mayWarn {
 			c.noteUnhandled(p, g)
 		}
 	}
@@ -237,6 +252,7 @@ func (t *partTable) known(b []byte) *part {
 	return nil
 }
 
+// parsePart returns the first part in b, and the rest of b.
 func (c *cache) parsePart(t *partTable, b []byte) (*part, []byte) {
 	number := binary.LittleEndian.Uint16(b)
 	if number == unnumbered {
@@ -301,6 +317,7 @@ func startsWith(b []byte, p *part) bool {
 
 const nodesVary = "the number of nodes must be the same in all states: mark a node as absent with a field"
 
+// splitNodes sets the parts of a group from the start of b, and returns the rest.
 func (c *cache) splitNodes(b []byte, g *Group, s *parts) []byte {
 	if len(b) < len(g.length) || string(b[:len(g.length)]) != string(g.length) {
 		panic(nodesVary)

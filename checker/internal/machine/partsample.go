@@ -1,5 +1,8 @@
 package machine
 
+// This file learns the dictionaries of a model with actors, from seeded random walks. A part that they miss is only
+// stored less compactly.
+
 import (
 	"fmt"
 	"hash/crc32"
@@ -12,6 +15,7 @@ import (
 // partDictionaries hold the plain encodings of the common parts of a model with actors, in order.
 type partDictionaries struct{ frames, nodes, messages []string }
 
+// name identifies the dictionaries in a checkpoint.
 func (d *partDictionaries) name() string {
 	sum := crc32.NewIEEE()
 	fmt.Fprintf(sum, "%q %q %q", d.frames, d.nodes, d.messages)
@@ -36,26 +40,26 @@ type partSample struct {
 
 // learnParts returns the dictionaries of a model with actors, and a size that most of its states fit. The error is
 // that of a function whose results varied, as they may only on its first call.
-func (d *Definition) learnParts(drop dropped) (*partDictionaries, int, error) {
-	s := &partSample{worker: d.auditor(drop), random: rand.New(rand.NewPCG(1, 1))}
+func (d *Definition) learnParts(drop droppedGuard) (*partDictionaries, int, error) {
+	s := &partSample{worker: d.newProbe(drop), random: rand.New(rand.NewPCG(1, 1))}
 	c := newCache(s.worker, new(partDictionaries), new(atomic.Int64))
 	s.worker.cache = c
 	for _, state := range d.starts {
 		s.starts = append(s.starts, waypoint{state: state})
 	}
 	mostWalks := 16 * SampleSteps
-	if d.group.extended(d) {
+	if d.system.hasLongSample(d) {
 		mostWalks *= 8
 	}
 	// The walks end when the second half of them has met nothing new.
 	for walks, needed := 0, SampleSteps/4+1; walks < min(needed, mostWalks); walks++ {
-		if before := c.made; s.walk() && c.made > before {
+		if before := c.partsMade; s.walk() && c.partsMade > before {
 			needed = max(needed, 2*walks)
 		}
 	}
 	learned := &partDictionaries{plainOf(c.frames), plainOf(c.nodes...), plainOf(c.messages)}
 
-	s.worker = d.auditor(drop)
+	s.worker = d.newProbe(drop)
 	s.worker.cache, s.sizes = newCache(s.worker, learned, new(atomic.Int64)), []int{0}
 	for range SampleSteps/4 + 1 {
 		s.walk()
@@ -64,12 +68,13 @@ func (d *Definition) learnParts(drop dropped) (*partDictionaries, int, error) {
 	return learned, s.sizes[len(s.sizes)*99/100], s.impure
 }
 
-// extended reports whether a model has roles, handlers by kind or monitors. Other models have to keep a shorter sample,
+// hasLongSample reports whether a model has roles, handlers by kind or monitors. Other models have to keep a shorter sample,
 // since their checkpoints depend on it.
-func (a *Actors) extended(d *Definition) bool {
+func (a *Actors) hasLongSample(d *Definition) bool {
 	return slices.ContainsFunc(a.groups, func(g *Group) bool { return d.isRole(g) || g.HasKinds() || g.monitor != nil })
 }
 
+// plainOf returns a dictionary of the parts in some tables.
 func plainOf(tables ...partTable) []string {
 	all := map[string]*part{}
 	for _, t := range tables {
@@ -93,7 +98,7 @@ func (s *partSample) walk() (ok bool) {
 	var chosen []byte
 	for depth := at.depth; depth < min(at.depth+length, 2*SampleSteps); depth++ {
 		s.sizes = append(s.sizes, len(state))
-		before, steps := w.cache.made, 0
+		before, steps := w.cache.partsMade, 0
 		w.Next(stringBytes(state), func(step *Step) {
 			if step.Bound > 0 || string(step.State) == state {
 				return
@@ -102,9 +107,9 @@ func (s *partSample) walk() (ok bool) {
 			if s.random.IntN(steps) == 0 {
 				chosen = append(chosen[:0], step.State...)
 			}
-			if w.cache.made > before {
+			if w.cache.partsMade > before {
 				s.starts = append(s.starts, waypoint{string(w.cache.join(nil, &w.cache.next)), depth + 1})
-				before = w.cache.made
+				before = w.cache.partsMade
 			}
 		})
 		if steps == 0 {

@@ -1,5 +1,8 @@
 package machine
 
+// This file checks that a model refines an abstract one, by two ordinary properties: each initial state maps to an
+// initial state, and each step maps to a step or to no change.
+
 import (
 	"sync"
 	"sync/atomic"
@@ -15,8 +18,8 @@ type refinement struct {
 	moves    atomic.Bool // some step has changed the abstract state
 }
 
-// accountForRefinements warns of the refinements that hold although the model need not do what the abstract one does.
-func (a *audit) accountForRefinements(f *findings) {
+// checkRefinements warns of the refinements that hold although the model need not do what the abstract one does.
+func (a *audit) checkRefinements(f *findings) {
 	d := a.setup.d
 	for _, r := range d.refinements {
 		switch name := r.abstract.name; {
@@ -68,16 +71,16 @@ func (d *Definition) AddRefinement(abstract *Definition, mapping func(to, from S
 	d.AddProperty(Property{
 		Name: name, Kind: contract.Always, Doc: "each step maps to a step of " + abstract.name + ", or to no change",
 		Step: func(before, after State) bool {
-			w, ok := abstract.workers.Get().(*Worker)
+			w, ok := abstract.refiningWorkers.Get().(*Worker)
 			if !ok {
-				w = abstract.auditor(dropped{})
+				w = abstract.newProbe(droppedGuard{})
 			}
-			mapping(w.other, before)
-			w.best = w.scratch.Append(w.best[:0], abstract.codec, w.other)
-			n := len(w.best)
-			mapping(w.other, after)
-			w.best = w.scratch.Append(w.best, abstract.codec, w.other)
-			from, to := w.best[:n], w.best[n:]
+			mapping(w.beforeCopy, before)
+			w.held = w.scratch.Append(w.held[:0], abstract.codec, w.beforeCopy)
+			n := len(w.held)
+			mapping(w.beforeCopy, after)
+			w.held = w.scratch.Append(w.held, abstract.codec, w.beforeCopy)
+			from, to := w.held[:n], w.held[n:]
 			found := string(from) == string(to)
 			if !found {
 				if !own.moves.Load() {
@@ -85,7 +88,7 @@ func (d *Definition) AddRefinement(abstract *Definition, mapping func(to, from S
 				}
 				w.Next(from, func(s *Step) { found = found || string(s.State) == string(to) })
 			}
-			abstract.workers.Put(w)
+			abstract.refiningWorkers.Put(w)
 			return found
 		},
 	})

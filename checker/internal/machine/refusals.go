@@ -1,10 +1,13 @@
 package machine
 
-import "fmt"
-
+// This file decides what becomes of a refused message, and warns if a verdict may depend on a choice that the model
+// has not made.
+//
 // A handler that returns false refuses a message. A real node either ignores such a message, which is then gone, or
 // keeps it for later. Neither reading covers the other: a message that waits blocks a FIFO link and fills a bound, but
 // it also gets a second chance. Unless the model chooses, the message waits.
+
+import "fmt"
 
 // Refusal is what happens to a message that its handler refuses.
 type Refusal uint8
@@ -24,7 +27,7 @@ func (f Faults) keepsDelivered() bool { return f.Duplicating && !f.FIFO }
 
 // SetRefusal declares what happens to the messages that the action refuses.
 func (r *Rule) SetRefusal(reading Refusal) {
-	r.owner.change("the refused messages of " + r.name)
+	r.owner.mustBeOpen("the refused messages of " + r.name)
 	switch {
 	case r.received == nil:
 		r.owner.Fail("Ignores and Waits need an action that receives messages, which %s does not", r.name)
@@ -52,7 +55,7 @@ func (w *Worker) refuse(r *Rule, f Faults) (ignored bool) {
 	case f.FIFO:
 		where = refusedInQueue
 	}
-	if w.reports && r.refused.Load()&where == 0 {
+	if w.mayWarn && r.refused.Load()&where == 0 {
 		r.refused.Or(where)
 	}
 	return r.refusal == Ignored || r.refusal == unstated && w.ignoresRefused
@@ -85,7 +88,7 @@ func refusalWarning(r *Rule, outcome string) Warning {
 		effect = "blocks its FIFO link until it is accepted"
 	}
 	return Warning{
-		Finding: fmt.Sprintf("%s refuses messages, and a refused message %s%s", r.placed(), effect, outcome),
+		Finding: fmt.Sprintf("%s refuses messages, and a refused message %s%s", r.nameAndSite(), effect, outcome),
 		Remedy:  "Call Ignores on the action if the node discards such a message, or Waits if it keeps it for later",
 	}
 }
@@ -101,9 +104,9 @@ func (d *Definition) statedRefusals() (assumptions []string) {
 	return assumptions
 }
 
-// judgeRefusals searches a small model again with refused messages ignored. Since a search also delays each delivery,
+// checkRefusals searches a small model again with refused messages ignored. Since a search also delays each delivery,
 // that covers every mixture of both readings, but only for safety.
-func (a *audit) judgeRefusals(f *findings, distinct uint64) {
+func (a *audit) checkRefusals(f *findings, distinct uint64) {
 	d := a.setup.d
 	rules, outcome := d.unstatedRefusals(a.seesNetwork()), ""
 	if rules == nil {
@@ -111,7 +114,7 @@ func (a *audit) judgeRefusals(f *findings, distinct uint64) {
 	}
 	if a.Tests && distinct <= smallModel && !d.claimsProgress() {
 		w := a.setup.newWorker()
-		w.reports, w.ignoresRefused = false, true
+		w.mayWarn, w.ignoresRefused = false, true
 		switch g := a.explore(w, 4*int(distinct)+1000); {
 		case g.violated.Any():
 			outcome = "; if it is discarded instead, " + d.properties[g.violated.Lowest()].Name + " is violated"
@@ -137,6 +140,6 @@ func (a *audit) seesNetwork() bool {
 	}
 	return a.anyJournal(func(j *journal) bool {
 		c := j.worker.cache
-		return j.irregular || j.worker.ofSteps || max(c.ofBounds.reads, c.ofProperties.reads) > readsNothing
+		return j.bypassedCache || j.worker.checksSteps || max(c.ofBounds.reads, c.ofProperties.reads) > readsNothing
 	})
 }

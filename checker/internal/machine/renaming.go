@@ -1,5 +1,8 @@
 package machine
 
+// This file enumerates the renamings under which the audit tests a call. The orbit of a call is the set of all its
+// renamed forms.
+
 import "slices"
 
 // renaming maps each symmetric value to its image. The values of all domains are numbered together.
@@ -43,14 +46,14 @@ func (d *Definition) renamings() (generators, others []renaming) {
 
 // visitOrbit applies rename to a call and to all of its images, and reports whether the class had the credit for that.
 // Otherwise it applies the other renamings to the call alone. rename tests an image, and reports whether it is new.
-func visitOrbit[C any](x *auditor, of *class, call C, isNew bool, rename func(C, renaming) (image C, isNew bool)) (completely bool) {
+func visitOrbit[C any](x *auditor, of *callClass, call C, isNew bool, rename func(C, renaming) (image C, isNew bool)) (completely bool) {
 	defer func() { of.noteRenamed(completely) }()
 	if !isNew && of.credit.Load() >= 0 { // An earlier call had the same orbit.
 		return true
 	}
 	for todo := []C{call}; len(todo) > 0; todo = todo[1:] {
 		if of.credit.Add(-1) < 0 {
-			for _, to := range x.others {
+			for _, to := range x.sampledRenamings {
 				rename(call, to)
 			}
 			return false
@@ -64,8 +67,8 @@ func visitOrbit[C any](x *auditor, of *class, call C, isNew bool, rename func(C,
 	return true
 }
 
-// meet reports whether a hash is new.
-func (x *auditor) meet(hash uint64) (isNew bool) {
+// markSeen reports whether a hash is new.
+func (x *auditor) markSeen(hash uint64) (isNew bool) {
 	before := len(x.seen)
 	x.seen[hash] = true
 	return len(x.seen) > before

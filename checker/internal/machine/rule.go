@@ -1,9 +1,12 @@
 package machine
 
+// This file has the part of an action that does not depend on the types of its state and argument. action.go has the
+// rest, which is compiled again for each model. Arguments therefore pass through here as unsafe pointers to values of
+// Rule.argumentType.
+
 import (
 	"reflect"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"unsafe"
 
@@ -12,49 +15,50 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// Rule is an action with its types erased.
+// Rule is an action with its types erased. Once its definition is built, only ruleSightings and the list of arguments change.
 type Rule struct {
 	owner *Definition
 	name  string
-	id    int
-	typ   reflect.Type // the argument's type
-	// listed is the number of arguments if they do not depend on the state, and otherwise -1.
-	listed       int
-	actors       bool
-	fair, strong bool
-	inProcess    bool // it is fair together with other actions
-	scope        Scope
-	refusal      Refusal
-	declared     place
-	// chosen is set if a user's function lists the arguments, and unordered if their order varies.
-	chosen, unordered bool
-	guards            []string
-	// If role is set, a search caches the results of handle. firstLocal is an index of part.local.
-	role       Role
-	group      *Group
-	handle     Handler
-	firstLocal int
-	bit        uint64 // stands for the action in a set, and for every 64th other one
-	// A variant of an action shares its guards and properties. main is the action itself, unless it is a variant.
+	id    int      // its index in owner.rules, and its contract.ActionID
+	site  callSite // of its declaration, for warnings
+	// typed has the user's functions. It is not embedded, since each model.Rule[S] would get copies of its methods.
+	typed  typedAction
+	guards []string // their names; typed has the functions, in the same order
+
+	// A variant of an action, such as the repeated delivery of a message, shares its guards and properties. main is the
+	// action itself, unless it is a variant.
 	main, variant *Rule
-	// received, if set, returns the message that a step receives.
+	// received returns the message that a step receives. It is nil if the action receives none.
 	received func(argument unsafe.Pointer) report.Envelope
-	actor    func(argument unsafe.Pointer) int // if actors is set
-	typed    typed                             // not embedded, since each model.Rule[S] would get copies of its methods
-	codec    *value.Codec                      // of the argument
+	refusal  Refusal // what happens to a message that the action refuses
 
-	// These record what searches have seen: where the action has refused a message, and which warnings it has.
-	refused                      atomic.Uint32
-	unmonitored, broadcastsAlone atomic.Bool
-
-	// Arguments that depend on the state are numbered as they appear.
-	mu      sync.RWMutex
-	values  []unsafe.Pointer
-	numbers map[string]uint32
+	ruleArguments
+	ruleFairness
+	ruleCaching
+	ruleSightings
 }
 
-// typed is implemented by action.
-type typed interface {
+// ruleCaching lets a search take the steps of an actor from its cache. It is zero for an ordinary action.
+type ruleCaching struct {
+	role   Role
+	group  *Group  // the actors that may take the action
+	handle Handler // computes a step from one node
+	// firstEffect is where the effects of a Local action begin in each node's part.local.
+	firstEffect int
+}
+
+// ruleSightings records what searches have seen an action do, for warnings. Any worker may set it, and none clears it.
+type ruleSightings struct {
+	refused         atomic.Uint32 // the kinds of network on which it has refused a message: refusedInBag and so on
+	unmonitored     atomic.Bool   // it has changed a monitored node, or sent for one, unseen by the monitor
+	broadcastsAlone atomic.Bool   // it has broadcast to a role without other nodes
+}
+
+// filterBit stands for the action in a set of 64 bits. Actions may share a bit, so only a clear bit is conclusive.
+func (r *Rule) filterBit() uint64 { return 1 << (r.id & 63) }
+
+// typedAction is what a Rule needs of an action[S, P].
+type typedAction interface {
 	// addGuard reports whether the guard has a suitable type, and stepProperty returns nil if holds has not.
 	addGuard(guard any) bool
 	stepProperty(holds any) func(before, after State, argument unsafe.Pointer) bool
@@ -66,35 +70,26 @@ type typed interface {
 	bind(w *Worker, id contract.ActionID) func()
 }
 
-// None is the argument of an action that has none.
-type None struct{}
-
-// newRule adds an action. listed is as in Rule, and the arguments are then in an array at list.
-func (d *Definition) newRule(name string, typ reflect.Type, list unsafe.Pointer, listed int, actor func(unsafe.Pointer) int) *Rule {
-	d.change(name)
-	r := &Rule{owner: d, name: name, typ: typ, listed: listed, actors: actor != nil, actor: actor, numbers: map[string]uint32{}}
-	r.declared = here()
-	r.id, r.bit = len(d.rules), 1<<(len(d.rules)%64)
-	d.rules, r.main = append(d.rules, r), r
+// newRule adds an action. If it has fixed arguments, list points to an array of them. Otherwise fixed is -1.
+func (d *Definition) newRule(name string, typ reflect.Type, list unsafe.Pointer, fixed int, actor func(unsafe.Pointer) int) *Rule {
+	d.mustBeOpen(name)
+	r := &Rule{
+		owner: d, name: name, id: len(d.rules), site: currentSite(),
+		argumentType: typ, fixedArguments: fixed, hasActor: actor != nil, actor: actor, numbers: map[string]uint32{},
+	}
+	r.main = r
+	d.rules = append(d.rules, r)
 	var err error
 	if r.codec, err = value.Compile(typ); err != nil {
 		d.Fail("the argument of %s: %w", name, err)
 	}
-	for i := range listed {
-		r.values = append(r.values, unsafe.Add(list, uintptr(i)*typ.Size()))
-		if r.actors {
-			d.NameActors(actor(r.values[i]) + 1)
+	for i := range fixed {
+		r.arguments = append(r.arguments, unsafe.Add(list, uintptr(i)*typ.Size()))
+		if r.hasActor {
+			d.NameActors(actor(r.arguments[i]) + 1)
 		}
 	}
 	return r
-}
-
-// actorOf returns the actor that takes a step, or -1.
-func (r *Rule) actorOf(argument unsafe.Pointer) int {
-	if !r.actors {
-		return -1
-	}
-	return r.actor(argument)
 }
 
 // cached reports whether a search takes the action's steps from the cache. A guard reads the whole state.
@@ -120,90 +115,11 @@ func namesOf(rules []*Rule, is func(*Rule) bool) string {
 	return strings.Join(names, ", ")
 }
 
-// Type returns the type of the action's argument, or nil if it has none.
-func (r *Rule) Type() reflect.Type {
-	if r.typ == reflect.TypeFor[None]() {
-		return nil
-	}
-	return r.typ
-}
-
-// Listed returns the number of the action's arguments, or -1 if they depend on the state.
-func (r *Rule) Listed() int { return r.listed }
-
-// Argument returns a copy of the argument of a step.
-func (r *Rule) Argument(number uint32) reflect.Value {
-	r.mu.RLock()
-	defer r.mu.RUnlock()
-	if r.scope == PerLink {
-		number >>= senderBits
-	}
-	return r.copyOf(r.values[number]).Elem()
-}
-
-// copyOf returns a pointer to a deep copy of an argument.
-func (r *Rule) copyOf(argument unsafe.Pointer) reflect.Value {
-	own := reflect.New(r.typ)
-	own.Elem().Set(reflect.NewAt(r.typ, argument).Elem())
-	new(value.Scratch).Detach(r.codec, own.UnsafePointer())
-	return own
-}
-
-// committer returns the function that emits a worker's step with an argument that depends on the state.
-//
-//go:noinline
-func (r *Rule) committer(w *Worker, id contract.ActionID) func(argument unsafe.Pointer) {
-	known := map[string]uint32{}
-	var encoded []byte
-	return func(argument unsafe.Pointer) {
-		n, ok := uint32(0), w.unnumbered
-		if !ok {
-			encoded = w.scratch.Append(encoded[:0], r.codec, argument)
-			n, ok = known[string(encoded)]
-		}
-		if !ok {
-			n = r.number(encoded)
-			known[string(encoded)] = n
-		}
-		w.commit(id, n, r.actorOf(argument), argument)
-	}
-}
-
-func (r *Rule) number(encoded []byte) uint32 {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	n, ok := r.numbers[string(encoded)]
-	if !ok {
-		p := reflect.New(r.typ).UnsafePointer()
-		new(value.Scratch).Decode(encoded, r.codec, p)
-		n, r.values = uint32(len(r.values)), append(r.values, p)
-		if r.scope == PerLink {
-			n = n<<senderBits | uint32(min(uint(r.received(p).From), otherSenders))
-		}
-		r.numbers[string(encoded)] = n
-	}
-	return n
-}
-
-// Label returns the name of a step, such as Put(a).
-func (r *Rule) Label(number uint32) string { return r.label(r.Argument(number)) }
-
-func (r *Rule) label(arg reflect.Value) string {
-	if r.Type() == nil {
-		return r.name
-	}
-	text := value.Format(arg)
-	if value.IsRecord(arg) {
-		text = strings.TrimSuffix(strings.TrimPrefix(text, "{"), "}")
-	}
-	return r.name + "(" + text + ")"
-}
-
 // AddGuard adds a named precondition.
 func (r *Rule) AddGuard(name string, guard any) {
-	r.owner.change(name)
+	r.owner.mustBeOpen(name)
 	if !r.typed.addGuard(guard) {
-		r.owner.Fail("guard %s of %s has type %T: want func(*%s) bool or func(*%[4]s, %s) bool", name, r.name, guard, r.owner.typ, r.typ)
+		r.owner.Fail("guard %s of %s has type %T: want func(*%s) bool or func(*%[4]s, %s) bool", name, r.name, guard, r.owner.typ, r.argumentType)
 	}
 	r.guards = append(r.guards, name)
 	if r.variant != nil {
@@ -219,7 +135,7 @@ func (r *Rule) SetVariant(variant *Rule) { r.variant, variant.main = variant, r 
 func (r *Rule) AddStepProperty(name string, kind contract.PropertyKind, holds any) {
 	f := r.typed.stepProperty(holds)
 	if f == nil {
-		r.owner.Fail("property %s of %s has type %T: want func(before, after *%s) bool, which may also take a %s", name, r.name, holds, r.owner.typ, r.typ)
+		r.owner.Fail("property %s of %s has type %T: want func(before, after *%s) bool, which may also take a %s", name, r.name, holds, r.owner.typ, r.argumentType)
 	}
 	doc := "it must hold of every step of "
 	if kind == contract.Sometimes {

@@ -1,5 +1,8 @@
 package machine
 
+// This file takes seeded random walks through a model before its search. Any change to how they draw changes the
+// encoding of stored checkpoints.
+
 import (
 	"fmt"
 	"math/rand/v2"
@@ -19,16 +22,16 @@ type sample struct {
 	d          *Definition
 	worker     *Worker
 	random     *rand.Rand
-	successors map[string][]string
-	first      map[string]outcome // the outcome of each state when it was first evaluated
-	found      []string           // the initial states and all successors
-	seen       map[string]bool
-	size       int // of the largest state on a walk
+	successors map[string][]string // of each state on a walk
+	first      map[string]outcome  // the outcome of each state when it was first evaluated
+	found      []string            // the initial states and all successors
+	seen       map[string]bool     // found as a set
+	size       int                 // of the largest state on a walk
 }
 
-func newSample(d *Definition, drop dropped) *sample {
+func newSample(d *Definition, drop droppedGuard) *sample {
 	s := &sample{
-		d: d, worker: d.auditor(drop), random: rand.New(rand.NewPCG(1, 1)),
+		d: d, worker: d.newProbe(drop), random: rand.New(rand.NewPCG(1, 1)),
 		successors: map[string][]string{}, first: map[string]outcome{}, seen: map[string]bool{},
 	}
 	s.walk()
@@ -41,6 +44,7 @@ func (s *sample) add(state string) {
 	}
 }
 
+// walk adds some walks from initial states.
 func (s *sample) walk() {
 	defer func() { _ = recover() }() // The search will meet the same panic, and report the path to it.
 	const walks = 16
@@ -51,7 +55,7 @@ func (s *sample) walk() {
 			s.size = max(s.size, len(state))
 			list, known := s.successors[state]
 			if !known {
-				s.first[state] = s.worker.observe(state, func(step *Step) {
+				s.first[state] = s.worker.outcomeOf(state, func(step *Step) {
 					if step.Bound == 0 && string(step.State) != state {
 						list = append(list, string(step.State))
 						s.add(list[len(list)-1])
@@ -68,8 +72,8 @@ func (s *sample) walk() {
 	}
 }
 
-// teach takes more walks until they add nothing to the dictionaries.
-func (s *sample) teach(d *value.Dictionaries) {
+// fillDictionaries takes more walks until they add nothing to the dictionaries.
+func (s *sample) fillDictionaries(d *value.Dictionaries) {
 	const maxRounds = 8
 	for round, taught := 1, 0; ; round++ {
 		learned := false

@@ -1,5 +1,9 @@
 package machine
 
+// This file implements the search engine's interfaces for a definition. The engine's state W is an array of words
+// that holds an encoding. Each goroutine of a search gets a fork with workers of its own. Any other caller borrows a
+// worker from a pool.
+
 import (
 	"slices"
 	"sync"
@@ -18,24 +22,27 @@ import (
 
 // setup is the part of a spec that its forks share.
 type setup struct {
-	d         *Definition
-	drop      dropped
-	first     map[string]outcome
-	behaviour string
-	impure    error  // of a function whose results varied before the search
-	audit     *audit // nil outside a search
-	size      int    // of W
+	d     *Definition
+	drop  droppedGuard
+	audit *audit // nil outside a search
+
+	// These are from the walks before the search.
+	firstOutcomes map[string]outcome // the audit requires that these states still have them
+	behaviour     string             // their hash, by which a checkpoint notices most edits of the model
+	impure        error              // of a function whose results varied
+
+	size int // of W, in bytes
 	// earlierForm selects the canonical states of checkpoints that were written before symmetric values were sorted.
 	earlierForm bool
 	// These are set unless states have the plain encoding. runPlain resumes a checkpoint that has it.
 	dictionaries *value.Dictionaries
 	parts        *partDictionaries // replaces dictionaries in a model with actors
-	cacheBytes   *atomic.Int64
-	encoding     string
+	cacheBytes   *atomic.Int64     // the budget of each worker's cache
+	encoding     string            // names the dictionaries in a checkpoint
 	runPlain     func(checker.Options) (*checker.Result, error)
 
 	large   *largeStates
-	workers *sync.Pool
+	workers *sync.Pool // the free ones
 }
 
 // acquire returns a free worker. The engine calls a specification from several goroutines, and from within its own Next.
@@ -53,12 +60,12 @@ type spec[W any] struct {
 	// and sorter serves Canonical.
 	forked                   bool
 	stepper, checker, sorter *Worker
-	step                     *Step
-	emit                     func(*Step)
+	step                     *Step       // the stepper's
+	emit                     func(*Step) // passes a step to out
 	out                      *checker.Sink[W]
-	slot                     *W // of out, in which the stepper encodes the next successor
-	recent                   *recentStates
-	unchanged                []byte // the state that is being expanded, while it may be an end
+	slot                     *W            // of out, in which the stepper encodes the next successor
+	recent                   *recentStates // nil unless the search stores large states itself
+	unchanged                []byte        // the state that is being expanded, while it may be an end
 }
 
 // The engine finds these interfaces by type assertions, which would hide a wrong signature.
@@ -78,7 +85,7 @@ func (s *spec[W]) fork() *spec[W] { return &spec[W]{setup: s.setup, forked: true
 func (s *spec[W]) WithoutGuard(action contract.ActionID, name string) *explore.Erased {
 	other := &spec[W]{setup: s.setup}
 	other.audit = nil
-	other.drop, other.workers = dropped{action, slices.Index(s.d.Guards()[action], name) + 1}, new(sync.Pool)
+	other.drop, other.workers = droppedGuard{action, slices.Index(s.d.Guards()[action], name) + 1}, new(sync.Pool)
 	return explore.Erase(other)
 }
 
@@ -155,6 +162,7 @@ func (s *spec[W]) Init(out *checker.Sink[W]) {
 	s.workers.Put(w)
 }
 
+// Next emits the steps from a state. A fork encodes each successor directly in the sink's slot.
 func (s *spec[W]) Next(from *W, out *checker.Sink[W]) {
 	if !s.forked || out.Collects() {
 		s.collect(from, out)
@@ -162,25 +170,25 @@ func (s *spec[W]) Next(from *W, out *checker.Sink[W]) {
 	}
 	if s.stepper == nil {
 		s.stepper = s.newWorker()
-		s.stepper.unnumbered, s.stepper.searching = true, true
-		s.stepper.skipped = s.d.stateGoals() // It evaluates states only beyond a bound, where goals do not count.
+		s.stepper.skipsArgs, s.stepper.searching = true, true
+		s.stepper.skippedGoals = s.d.stateGoals() // It evaluates states only beyond a bound, where goals do not count.
 		s.step, s.emit = &s.stepper.step, s.committer()
 	}
 	s.out, s.slot = out, out.Slot()
-	s.step.State = emptied(s.slot)
+	s.step.State = clearSlot(s.slot)
 	state, j := s.unpack(from), s.stepper.journal
 	s.unchanged = j.visit(state)
 	s.stepper.Next(state, s.emit)
 	if s.unchanged != nil {
-		j.ended = true
+		j.sawEnd = true
 	}
 	if j != nil && s.stepper.reachedBySteps.Any() {
 		s.stepper.skipStepGoals()
 	}
 }
 
-// emptied clears a slot of the sink, and returns it as room for the stepper to encode its next successor.
-func emptied[W any](slot *W) []byte {
+// clearSlot clears a slot of the sink, and returns it as room for the stepper to encode its next successor.
+func clearSlot[W any](slot *W) []byte {
 	*slot = *new(W)
 	return unsafe.Slice((*byte)(unsafe.Pointer(slot)), unsafe.Sizeof(*slot)-1)[:0]
 }
@@ -204,10 +212,11 @@ func (s *spec[W]) committer() func(*Step) {
 			commitTo(s.out, step)
 		}
 		s.slot = s.out.Slot()
-		step.State = emptied(s.slot)
+		step.State = clearSlot(s.slot)
 	}
 }
 
+// commitTo passes on a step whose successor is in the sink's slot.
 func commitTo[W any](out *checker.Sink[W], step *Step) {
 	if step.Violated.More|step.Reached.More == 0 {
 		out.Commit(step.Actor, step.Instance, step.Violated.First, step.Reached.First)
@@ -246,7 +255,7 @@ func (s *spec[W]) collect(from *W, out *checker.Sink[W]) {
 		commitTo(out, step)
 	})
 	if mayEnd {
-		w.journal.ended = true
+		w.journal.sawEnd = true
 	}
 	w.journal.leave()
 	s.workers.Put(w)
@@ -296,6 +305,7 @@ func (s *spec[W]) Views(state explore.State) []contract.Field {
 
 func (s *spec[W]) Env(state *W) map[string]any { return s.d.env(s.plain(s.unpack(state))) }
 
+// Canonical replaces a state by the one that stands for all its renamings.
 func (s *spec[W]) Canonical(state *W) {
 	w := s.sorter
 	if w == nil {
@@ -316,6 +326,7 @@ func (s *spec[W]) Canonical(state *W) {
 // LogSubject lets the replay command validate logs on encoded states of any size.
 func (s *spec[W]) LogSubject() conform.Subject { return s.d.logSubject(s.drop) }
 
+// liveSpec is a spec with liveness properties.
 type liveSpec[W any] struct {
 	*spec[W]
 	live *contract.Liveness

@@ -1,5 +1,7 @@
 package machine
 
+// This file keeps a sample of the states of a search, of bounded size, for the audit and the advice.
+
 import (
 	"cmp"
 	"slices"
@@ -28,6 +30,7 @@ type sampledState struct {
 	from, to int
 }
 
+// add offers a state. Any worker may call it.
 func (s *stateSample) add(state []byte) {
 	const mostBytes = 32 << 20
 	hash := store.HashBytes(state, 0)
@@ -50,6 +53,7 @@ func (s *stateSample) add(state []byte) {
 	}
 }
 
+// halve adds a bit to the mask, and drops the states that have it.
 func (s *stateSample) halve() {
 	mask, kept, used := 2*s.mask.Load()+1, s.entries[:0], 0
 	s.mask.Store(mask)

@@ -1,5 +1,11 @@
 package machine
 
+// This file maps all renamings of a state to one canonical state. Trying every permutation would be slow. So each
+// symmetric value gets a signature, a hash of how the state uses it, and only the permutations that sort the
+// signatures are tried.
+//
+// Package value does that for a plain state. With actors, the signatures and images of the parts are cached here.
+
 import (
 	"bytes"
 	"slices"
@@ -53,6 +59,7 @@ func (w *Worker) renamed(state string, to renaming) string {
 // state has millions of messages.
 const tieBits, messageBits = 40, 16
 
+// canonical is Worker.canonical for a state with actors.
 func (c *cache) canonical(state []byte) []byte {
 	state = c.enter(state)
 	s := &c.current
@@ -91,6 +98,7 @@ func addTo(sums, terms []uint64) {
 	}
 }
 
+// sign sets the signatures of a part. owner is the symmetric value whose node it is, or -1.
 func (c *cache) sign(p *part, codec *value.Codec, owner int) {
 	p.signatures = c.w.permuter.Signatures(stringBytes(p.plain), codec, owner)
 	c.bytes += 8 * len(p.signatures)
@@ -107,28 +115,28 @@ func (c *cache) signFrame(p *part) {
 	c.bytes += 8 * len(p.signatures)
 }
 
-// image is an entry of a cache of permuted parts.
+// image is an entry of a cache of permuted parts: under the permutation with this key, original becomes renamed.
 type image struct {
-	of, is      *part
-	permutation uint64
-	actor       int // of is, if that is a node
+	original, renamed *part
+	permutation       uint64
+	actor             int // the owner of renamed, if that is a node
 }
 
 // imageOf returns the entry for a part under the current permutation, and reports whether it is filled in.
 func (c *cache) imageOf(p *part) (*image, bool) {
 	key := c.w.permuter.Key()
 	e := &c.images[(p.hash+key*store.Spread>>32)&uint64(len(c.images)-1)]
-	if e.of == p && e.permutation == key {
+	if e.original == p && e.permutation == key {
 		return e, true
 	}
-	*e = image{of: p, permutation: key}
+	*e = image{original: p, permutation: key}
 	return e, false
 }
 
 // appendImage appends the current state under the current permutation.
 func (c *cache) appendImage(b []byte) []byte {
 	const imageBytes, mostImages = 32, 1 << 17
-	if wanted := min(int(c.made)*c.w.d.permutations*4, mostImages, c.limit()/4/imageBytes); len(c.images) <= wanted/2 {
+	if wanted := min(int(c.partsMade)*c.w.d.permutations*4, mostImages, c.limit()/4/imageBytes); len(c.images) <= wanted/2 {
 		c.images = make([]image, max(1, 2*len(c.images)))
 		c.bytes += imageBytes * len(c.images) / 2
 	}
@@ -139,9 +147,9 @@ func (c *cache) appendImage(b []byte) []byte {
 		for i, codec := range c.permuted.others {
 			c.buffer, _ = p.Append(c.buffer, stringBytes(s.frame.frame.others[i]), codec)
 		}
-		e.is = c.intern(&c.frames, c.buffer)
+		e.renamed = c.intern(&c.frames, c.buffer)
 	}
-	next.frame, next.messages = e.is, next.messages[:0]
+	next.frame, next.messages = e.renamed, next.messages[:0]
 	for actor, node := range s.nodes {
 		e, known = c.imageOf(node)
 		if !known {
@@ -150,17 +158,17 @@ func (c *cache) appendImage(b []byte) []byte {
 			if uint(e.actor) >= uint(len(s.nodes)) {
 				panic("a symmetric Actor has no node")
 			}
-			e.is = c.intern(&c.nodes[e.actor], c.buffer)
+			e.renamed = c.intern(&c.nodes[e.actor], c.buffer)
 		}
-		next.nodes[e.actor] = e.is
+		next.nodes[e.actor] = e.renamed
 	}
 	for _, m := range s.messages {
 		e, known = c.imageOf(m)
 		if !known {
 			c.buffer, _ = p.Append(c.buffer[:0], stringBytes(m.plain), c.permuted.message)
-			e.is = c.intern(&c.messages, c.buffer)
+			e.renamed = c.intern(&c.messages, c.buffer)
 		}
-		next.messages = insert(next.messages, e.is, s.frame.frame.order)
+		next.messages = insert(next.messages, e.renamed, s.frame.frame.order)
 	}
 	return next.appendTo(b)
 }
@@ -172,12 +180,12 @@ func (w *Worker) leastOfAll(state []byte) []byte {
 	for i, p := range w.d.allPermutations() {
 		w.scratch.Permutation = p
 		w.step.State = w.scratch.Append(w.step.State[:0], w.d.permuted, w.parent)
-		if i == 0 || bytes.Compare(w.step.State, w.best) < 0 {
-			w.best, w.step.State = w.step.State, w.best
+		if i == 0 || bytes.Compare(w.step.State, w.held) < 0 {
+			w.held, w.step.State = w.step.State, w.held
 		}
 	}
 	w.scratch.Permutation = nil
-	return w.fromPlain(w.best)
+	return w.fromPlain(w.held)
 }
 
 // listPermutations lists every combination of a permutation of each domain.

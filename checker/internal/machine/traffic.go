@@ -1,5 +1,8 @@
 package machine
 
+// This file tells a counterexample which messages each step sends, receives and loses, by comparing the networks
+// before and after it. It also recognizes the label of a step whose message is printed without its empty fields.
+
 import (
 	"maps"
 	"reflect"
@@ -16,7 +19,7 @@ type network struct {
 	get func(State) any // returns a pointer to the field
 
 	mu      sync.Mutex
-	sampled map[dropped]usedFields
+	sampled map[droppedGuard]usedFields // the results of usage.sample, which mu guards
 }
 
 // The fields of an envelope.
@@ -28,7 +31,7 @@ const (
 
 // AddNetwork adds a function that returns a pointer to a network of a state.
 func (d *Definition) AddNetwork(get func(State) any) {
-	d.networks = append(d.networks, &network{get: get, sampled: map[dropped]usedFields{}})
+	d.networks = append(d.networks, &network{get: get, sampled: map[droppedGuard]usedFields{}})
 }
 
 func (n *network) in(s State) reflect.Value { return reflect.ValueOf(n.get(s)).Elem() }
@@ -36,7 +39,7 @@ func (n *network) in(s State) reflect.Value { return reflect.ValueOf(n.get(s)).E
 // envelopes returns the slice of the messages in flight.
 func (n *network) envelopes(s State) reflect.Value { return value.Items(n.in(s)) }
 
-func drawn(e reflect.Value) report.Envelope {
+func reportEnvelope(e reflect.Value) report.Envelope {
 	return report.Envelope{
 		From: int(e.Field(fromField).Int()), To: int(e.Field(toField).Int()), Body: value.Format(e.Field(bodyField)),
 	}
@@ -50,15 +53,15 @@ func (d *Definition) inFlight(state []byte) (all []report.Envelope) {
 	s := d.Decode(state)
 	for _, n := range d.networks {
 		for _, e := range n.envelopes(s).Seq2() {
-			all = append(all, drawn(e))
+			all = append(all, reportEnvelope(e))
 		}
 	}
 	return all
 }
 
 // traffic compares the messages in flight before and after a step. For an initial state, before and s are nil.
-func (d *Definition) traffic(drop dropped, before, after []byte, s *Step) *report.Traffic {
-	t := &report.Traffic{Lost: d.inFlight(before), Sent: d.inFlight(after), Source: reached{d, drop, string(after)}}
+func (d *Definition) traffic(drop droppedGuard, before, after []byte, s *Step) *report.Traffic {
+	t := &report.Traffic{Lost: d.inFlight(before), Sent: d.inFlight(after), Source: trafficSource{d, drop, string(after)}}
 	if s == nil {
 		return t
 	}
@@ -77,15 +80,15 @@ func (d *Definition) traffic(drop dropped, before, after []byte, s *Step) *repor
 	return t
 }
 
-// reached is the encoded state after a step. Its methods run only when the behaviour is printed or drawn.
-type reached struct {
+// trafficSource is the encoded state after a step. Its methods run only when the behaviour is printed or drawn.
+type trafficSource struct {
 	d     *Definition
-	drop  dropped
+	drop  droppedGuard
 	state string
 }
 
 // Networks implements report.TrafficSource.
-func (r reached) Networks() (paths []string) {
+func (r trafficSource) Networks() (paths []string) {
 	s := r.d.Decode(stringBytes(r.state))
 	r.d.visitFields(s, func(path string, v reflect.Value) {
 		isField := func(n *network) bool { return v.CanAddr() && v.Addr().Interface() == n.get(s) }
@@ -97,21 +100,21 @@ func (r reached) Networks() (paths []string) {
 }
 
 // Role returns the name of an actor's role, or "" in a model without roles.
-func (r reached) Role(actor int) string {
-	if a := r.d.group; a != nil && actor < len(a.groupOf) && r.d.isRole(a.groupOf[actor]) {
+func (r trafficSource) Role(actor int) string {
+	if a := r.d.system; a != nil && actor < len(a.groupOf) && r.d.isRole(a.groupOf[actor]) {
 		return "of " + a.groupOf[actor].Name
 	}
 	return ""
 }
 
 // ShortBodies implements report.TrafficSource.
-func (r reached) ShortBodies(trace []report.TraceStep) map[string]string {
+func (r trafficSource) ShortBodies(trace []report.TraceStep) map[string]string {
 	var path []pathState
 	for _, s := range trace {
 		if s.Traffic == nil {
 			continue
 		}
-		if at, ok := s.Traffic.Source.(reached); ok && at.d == r.d {
+		if at, ok := s.Traffic.Source.(trafficSource); ok && at.d == r.d {
 			path = append(path, pathState{at.state, s.Traffic.Received})
 		}
 	}

@@ -1,5 +1,8 @@
 package machine
 
+// This file explains an invalid symmetry. A common cause is a field of a symmetric type that is left at zero, and so
+// names the first value by accident.
+
 import (
 	"maps"
 	"reflect"

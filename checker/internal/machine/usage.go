@@ -1,5 +1,8 @@
 package machine
 
+// This file shortens the messages in a counterexample. A model often has one struct for all kinds of message, of
+// whose fields each kind uses a few.
+
 import (
 	"bytes"
 	"fmt"
@@ -20,7 +23,7 @@ import (
 // Both tests run on the behaviour that is shown, and on seeded random walks.
 type usage struct {
 	d      *Definition
-	drop   dropped
+	drop   droppedGuard
 	net    *network
 	codec  *value.Codec // of a body
 	kind   []int        // the index sequence of the field that holds the kind; nil if all messages are of one kind
@@ -29,9 +32,10 @@ type usage struct {
 	worker *Worker
 }
 
-// usedFields is a set.
+// usedFields holds the fields that each kind of message uses.
 type usedFields map[kindField]bool
 
+// kindField is one field in one kind of message.
 type kindField struct {
 	kind string
 	path string // of a field that is no record
@@ -67,7 +71,7 @@ const (
 )
 
 // newUsage returns nil if the messages are not shown field by field.
-func newUsage(d *Definition, drop dropped, n *network) *usage {
+func newUsage(d *Definition, drop droppedGuard, n *network) *usage {
 	body := n.envelopes(d.initial[0]).Type().Elem().Field(bodyField).Type
 	codec, err := value.Compile(body)
 	if err != nil || !value.IsRecord(reflect.Zero(body)) {
@@ -134,7 +138,7 @@ func (u *usage) bodies(state string) (list []reflect.Value) {
 func (u *usage) try(f func(*Worker)) (ok bool) {
 	if u.worker == nil {
 		u.worker = u.d.NewWorker()
-		u.worker.dropped, u.worker.unnumbered = u.drop, true
+		u.worker.dropped, u.worker.skipsArgs = u.drop, true
 	}
 	defer func() {
 		if ok = recover() == nil; !ok {
@@ -193,7 +197,7 @@ func (u *usage) randomStep(state string, random *rand.Rand) (next pathState, ok 
 			}
 			total += weight
 			if random.IntN(total) < weight {
-				next = (pathState{state: string(s.State)})
+				next = pathState{state: string(s.State)}
 				if received != nil {
 					next.received = new(received(s.argument))
 				}

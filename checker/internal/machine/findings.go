@@ -1,64 +1,19 @@
 package machine
 
+// This file reports what a pass rests on: its assumptions, the checks of the model that were made, and the warnings.
+// A warning that the model has not answered withdraws the pass. The findings here need the audit of a search;
+// stepfindings.go has those that do not.
+
 import (
 	"fmt"
 	"maps"
-	"reflect"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/internal/value"
 	"github.com/quorate/quorate/checker/report"
 )
-
-// kindUse is what happened to the messages of one kind.
-type kindUse struct {
-	name   string
-	number uint64 // of a kind that is an integer
-	// handled is set if an action took one, and effective unless each such step is known to have only consumed it.
-	handled, effective bool
-}
-
-// kindTally lists the kinds of the messages that were sent. Beyond mostKinds, they are data and not kinds.
-type kindTally []kindUse
-
-const mostKinds = 64
-
-func (t *kindTally) note(kind reflect.Value, handled, effective bool) {
-	var u kindUse
-	switch {
-	case len(*t) > mostKinds:
-		return
-	case kind.Kind() == reflect.String:
-		u.name = kind.String()
-	case kind.CanInt():
-		u.number = uint64(kind.Int())
-	default:
-		u.number = kind.Uint()
-	}
-	for i := range *t {
-		if known := &(*t)[i]; known.number == u.number && (known.name == u.name || kind.Kind() != reflect.String) {
-			known.handled, known.effective = known.handled || handled, known.effective || effective
-			return
-		}
-	}
-	*t = append(*t, kindUse{kindName(kind), u.number, handled, effective})
-}
-
-func (c *cache) noteMessage(m *part) {
-	if j := c.w.journal; j != nil && c.Kind != nil {
-		j.kinds.note(c.Kind(c.envelopeOf(m)), false, false)
-	}
-}
-
-func (c *cache) noteDelivery(m *part, e *effect) {
-	if j := c.w.journal; j != nil && c.Kind != nil && e.next != nil {
-		changes := e.next != c.current.nodes[m.to] || len(e.sent) > 0 || c.groupOf[m.to].monitor != nil
-		j.kinds.note(c.Kind(c.envelopeOf(m)), true, changes)
-	}
-}
 
 // Receives reports whether the model receives messages from a network, and whether any may lose those of a queue.
 func (d *Definition) Receives() (messages, lossyQueues bool) {
@@ -72,8 +27,9 @@ func (d *Definition) Receives() (messages, lossyQueues bool) {
 
 // findings are what a verdict rests on.
 type findings struct {
-	assumptions, checks []string
-	warnings            []Warning
+	assumptions []string // what the verdict takes for granted
+	checks      []string // what was tested about the model itself
+	warnings    []Warning
 }
 
 func (f *findings) warn(warnings ...Warning) { f.warnings = append(f.warnings, warnings...) }
@@ -84,25 +40,25 @@ func (f *findings) answers(d *Definition) (assumptions, unanswered []string) {
 	return append(f.assumptions, assumptions...), unanswered
 }
 
-// account reports what a pass rests on, and withdraws it if the model leaves a warning unanswered.
-func (a *audit) account(r *checker.Result) {
+// reportFindings reports what a pass rests on, and withdraws it if the model leaves a warning unanswered.
+func (a *audit) reportFindings(r *checker.Result) {
 	d, f := a.setup.d, &a.findings
 	for _, b := range r.Bounds {
 		if b.States > 0 {
 			f.assumptions = append(f.assumptions, "nothing goes wrong beyond the bound "+b.Name)
 		}
 	}
-	d.accountForSteps(f)
-	a.judgeRefusals(f, r.Distinct)
-	a.accountForKept(f, r.Distinct)
+	d.addStepFindings(f)
+	a.checkRefusals(f, r.Distinct)
+	a.checkKeptMessages(f, r.Distinct)
 	f.warn(a.clockValues()...)
-	if a.isPart(r) {
-		a.accountForPart(f)
+	if a.isPartial(r) {
+		a.warnIfPartial(f)
 	} else {
-		a.accountForKinds(f)
-		a.accountForQueues(f)
-		a.accountForEnds(f, r.Distinct)
-		a.accountForRefinements(f)
+		a.checkKinds(f)
+		a.warnOfSharedQueue(f)
+		a.checkEnds(f, r.Distinct)
+		a.checkRefinements(f)
 	}
 	r.Checks = append(r.Checks, f.checks...)
 	r.Assumptions, r.Warnings = f.answers(d)
@@ -111,8 +67,8 @@ func (a *audit) account(r *checker.Result) {
 	}
 }
 
-// accountForPart warns if the states that other processes have expanded may have given a warning.
-func (a *audit) accountForPart(f *findings) {
+// warnIfPartial warns if the states that other processes have expanded may have given a warning.
+func (a *audit) warnIfPartial(f *findings) {
 	d := a.setup.d
 	if len(d.networks) > 0 || len(d.refinements) > 0 || d.terminal.Any() || a.Symmetry {
 		f.warn(Warning{
@@ -125,7 +81,8 @@ func (a *audit) accountForPart(f *findings) {
 	}
 }
 
-func (a *audit) accountForQueues(f *findings) {
+// warnOfSharedQueue warns if messages without a sender wait in one FIFO queue, which hides the races between them.
+func (a *audit) warnOfSharedQueue(f *findings) {
 	if a.sharesQueue() {
 		f.warn(Warning{
 			Name:    "shared queue",
@@ -135,10 +92,10 @@ func (a *audit) accountForQueues(f *findings) {
 	}
 }
 
-// accountForEnds warns of the deadlocks that a step which is always enabled hides from AtEnd.
-func (a *audit) accountForEnds(f *findings, distinct uint64) {
+// checkEnds warns of the deadlocks that a step which is always enabled hides from AtEnd.
+func (a *audit) checkEnds(f *findings, distinct uint64) {
 	const cycles = "A step that is always enabled, such as a heartbeat, hides a deadlock from AtEnd"
-	ended := a.anyJournal(func(j *journal) bool { return j.ended })
+	ended := a.anyJournal(func(j *journal) bool { return j.sawEnd })
 	var w *Worker
 	var g stateGraph
 	for i, p := range a.setup.d.properties {
@@ -180,7 +137,7 @@ func (a *audit) accountForEnds(f *findings, distinct uint64) {
 // mayEnd reports whether a terminal invariant accepts a state as an end.
 func (w *Worker) mayEnd(p *Property, state string) bool {
 	w.loadLasting(stringBytes(state))
-	return p.State(w.begin())
+	return p.State(w.resetWork())
 }
 
 // clockValues warns of the numbers in the states that are close to the current Unix time, in any usual unit.
@@ -223,42 +180,6 @@ func mayHoldTime(plain []byte) bool {
 	return false
 }
 
-func (a *audit) accountForKinds(f *findings) {
-	all := map[string]kindUse{}
-	for _, j := range a.journals {
-		for _, u := range j.kinds {
-			all[u.name] = kindUse{handled: u.handled || all[u.name].handled, effective: u.effective || all[u.name].effective}
-		}
-	}
-	if len(all) > mostKinds {
-		return
-	}
-	var effective []string
-	for _, kind := range slices.Sorted(maps.Keys(all)) {
-		switch u, name := all[kind], value.Format(reflect.ValueOf(kind)); {
-		case u.effective:
-			effective = append(effective, name)
-		case !u.handled:
-			f.warn(Warning{
-				Name:    "unhandled " + kind,
-				Finding: "a kind of message was sent, but never handled: " + name,
-				Remedy:  "correct its spelling or add a handler, which may just return true",
-			})
-		default:
-			f.warn(Warning{
-				Name:    "idle " + kind,
-				Finding: "a kind of message was received, but never changed a node or caused a message: " + name,
-				Remedy:  "check its handler",
-
-				OnlyIfStrict: true, // The handler may be meant to discard it.
-			})
-		}
-	}
-	if effective != nil {
-		f.checks = append(f.checks, "kinds of message that were sent and handled: "+strings.Join(effective, ", "))
-	}
-}
-
 // sharesQueue reports whether a state of the sample has several messages without a sender in a queue.
 func (a *audit) sharesQueue() bool {
 	d := a.setup.d
@@ -273,7 +194,7 @@ func (a *audit) sharesQueue() bool {
 		for _, state := range a.sample.list(examinedStates) {
 			waiting := map[int]bool{}
 			for _, envelope := range n.envelopes(d.Decode(w.plainOf(stringBytes(state)))).Seq2() {
-				e := drawn(envelope)
+				e := reportEnvelope(envelope)
 				if e.From < 0 && waiting[e.To] {
 					return true
 				}

@@ -1,5 +1,11 @@
 package machine
 
+// This file lets package conform validate a program's log against a definition. For each line, conform asks for the
+// steps of an action, and compares the line's attributes with each.
+//
+// An attribute's key is looked up in this order: the step's actor or argument, a view, the acting node, a field of
+// the state, and a field of the received message.
+
 import (
 	"reflect"
 	"slices"
@@ -12,33 +18,40 @@ import (
 	"github.com/quorate/quorate/checker/internal/value"
 )
 
-// logSubject adapts a definition to the log validator, and also implements conform.Step for the current step.
+// logSubject implements conform.Subject, and conform.Step for the current step.
 // Bounds do not apply, since a real program may exceed them.
 type logSubject struct {
 	*Definition
-	worker, checker *Worker
-	rule            *Rule // nil for a stuttering step
-	step            *Step
-	getters         map[*Rule]map[string]func() reflect.Value
-	yield           func(conform.Step)
-	emit            func(*Step)
-	arguments       map[argumentKey]bool
-	accept          func(conform.Step) bool
-	try             func(unsafe.Pointer) bool
-	tried           Step
+	worker, checker *Worker // one takes steps, and the other checks invariants meanwhile
+
+	// The current step. While accept looks at an argument, step is tried, and has no successor yet.
+	rule  *Rule // nil for a stuttering step
+	step  *Step
+	tried Step
+
+	// conform's callbacks, and their adapters for the worker, which are allocated once.
+	yield  func(conform.Step)
+	emit   func(*Step)
+	accept func(conform.Step) bool
+	try    func(unsafe.Pointer) bool
+
+	// Caches by the key of an attribute. They are bounded, since a log may have any number of keys.
+	getters   map[*Rule]map[string]func() reflect.Value
+	arguments map[argumentKey]bool // the results of IsArgument
 }
 
+// argumentKey is the key of an attribute in the lines of one action.
 type argumentKey struct {
 	action int
 	key    string
 }
 
 // LogSubject adapts the definition to package conform. Build must have succeeded.
-func (d *Definition) LogSubject() conform.Subject { return d.logSubject(dropped{}) }
+func (d *Definition) LogSubject() conform.Subject { return d.logSubject(droppedGuard{}) }
 
-func (d *Definition) logSubject(drop dropped) conform.Subject {
+func (d *Definition) logSubject(drop droppedGuard) conform.Subject {
 	l := &logSubject{Definition: d, worker: d.NewWorker(), checker: d.NewWorker(), getters: map[*Rule]map[string]func() reflect.Value{}}
-	l.worker.plain, l.worker.unnumbered, l.worker.dropped = true, true, drop
+	l.worker.skipsChecks, l.worker.skipsArgs, l.worker.dropped = true, true, drop
 	l.checker.Unbounded = true
 	l.emit = func(s *Step) {
 		l.step = s
@@ -48,7 +61,7 @@ func (d *Definition) logSubject(drop dropped) conform.Subject {
 	l.arguments = map[argumentKey]bool{}
 	l.try = func(argument unsafe.Pointer) bool {
 		l.tried.argument, l.step = argument, &l.tried
-		if l.rule.actors {
+		if l.rule.hasActor {
 			l.tried.Actor = l.rule.actor(argument)
 		}
 		return l.accept(l)
@@ -56,6 +69,7 @@ func (d *Definition) logSubject(drop dropped) conform.Subject {
 	return l
 }
 
+// IsArgument reports whether a key names an action's actor or argument, or a field of it.
 func (l *logSubject) IsArgument(action int, key string) bool {
 	is, ok := l.arguments[argumentKey{action, key}]
 	if !ok && action != conform.Stutter {
@@ -67,6 +81,7 @@ func (l *logSubject) IsArgument(action int, key string) bool {
 	return is
 }
 
+// Select restricts Steps to the arguments that accept takes, unless it is nil.
 func (l *logSubject) Select(accept func(conform.Step) bool) {
 	l.accept, l.worker.accept = accept, l.try
 	if accept == nil {
@@ -74,6 +89,7 @@ func (l *logSubject) Select(accept func(conform.Step) bool) {
 	}
 }
 
+// Disabled returns the first guard that fails for the current argument, or "".
 func (l *logSubject) Disabled(conform.Step) string {
 	for i, name := range l.rule.guards {
 		if !l.rule.typed.allows(i, l.worker.before(), l.step.argument) {
@@ -102,7 +118,7 @@ func (l *logSubject) Names(action int) (names []string) {
 		return names
 	}
 	t, _ := l.loggedArgument(l.rules[action])
-	if l.rules[action].actors {
+	if l.rules[action].hasActor {
 		names = append(names, "actor")
 	}
 	if t.PkgPath() != "" {
@@ -116,21 +132,20 @@ func (l *logSubject) Names(action int) (names []string) {
 	return names
 }
 
-func stringBytes(s string) []byte { return unsafe.Slice(unsafe.StringData(s), len(s)) }
-
 func (l *logSubject) Actions() []string { return l.info.Actions }
 
 func (l *logSubject) Describe(state string) []contract.Field {
 	return l.Definition.Describe(stringBytes(state))
 }
 
+// Steps yields the steps of one action from an encoded state.
 func (l *logSubject) Steps(state string, action int, yield func(conform.Step)) {
 	w := l.worker
 	w.load(stringBytes(state))
 	w.emit, l.yield = l.emit, yield
 	if action == conform.Stutter {
 		l.rule = nil
-		w.begin()
+		w.resetWork()
 		w.commit(0, 0, -1, nil)
 		return
 	}
@@ -138,6 +153,7 @@ func (l *logSubject) Steps(state string, action int, yield func(conform.Step)) {
 	w.rules[action]()
 }
 
+// Violated returns the name of an invariant that an encoded state violates, or "".
 func (l *logSubject) Violated(state string) string {
 	if len(l.properties) > 0 {
 		if violated, _ := l.checker.Check(stringBytes(state)); violated.Any() {
@@ -148,15 +164,15 @@ func (l *logSubject) Violated(state string) string {
 }
 
 func (l *logSubject) argument() reflect.Value {
-	return reflect.NewAt(l.rule.typ, l.step.argument).Elem()
+	return reflect.NewAt(l.rule.argumentType, l.step.argument).Elem()
 }
 
 // loggedArgument returns the argument as a handler gets it: model.ActorAction pairs it with the actor.
 func (l *logSubject) loggedArgument(rule *Rule) (reflect.Type, func() reflect.Value) {
-	if rule.role == Local && rule.typ.Kind() == reflect.Struct {
-		return rule.typ.Field(1).Type, func() reflect.Value { return l.argument().Field(1) }
+	if rule.role == Local && rule.argumentType.Kind() == reflect.Struct {
+		return rule.argumentType.Field(1).Type, func() reflect.Value { return l.argument().Field(1) }
 	}
-	return rule.typ, l.argument
+	return rule.argumentType, l.argument
 }
 
 func (l *logSubject) Label() string {
@@ -168,6 +184,7 @@ func (l *logSubject) Label() string {
 
 func (l *logSubject) State() string { return string(l.step.State) }
 
+// Compare reports whether the model knows a key, and has the logged value for it after the current step.
 func (l *logSubject) Compare(key string, logged gjson.Result) (known, equal bool) {
 	get := l.getter(key)
 	if get == nil {
@@ -185,7 +202,9 @@ func (l *logSubject) Records(key string, logged gjson.Result, visit func(path st
 }
 
 // NeedsActor implements conform.Accounted.
-func (l *logSubject) NeedsActor() bool { return l.rule != nil && l.rule.actors && len(l.actors) > 1 }
+func (l *logSubject) NeedsActor() bool {
+	return l.rule != nil && l.rule.hasActor && len(l.actorNames) > 1
+}
 
 // NamesActor implements conform.Accounted.
 func (l *logSubject) NamesActor(key string, logged gjson.Result) bool {
@@ -199,9 +218,9 @@ func (l *logSubject) NamesActor(key string, logged gjson.Result) bool {
 	t, _ := l.loggedArgument(l.rule)
 	isActor := func(key string) bool { return slices.Equal(value.FieldIndex(t, key), []int{field}) }
 	switch {
-	case value.Fold(key) == "actor" && (t != l.rule.typ || value.FieldIndex(t, key) == nil):
+	case value.Fold(key) == "actor" && (t != l.rule.argumentType || value.FieldIndex(t, key) == nil):
 		return true
-	case t != l.rule.typ: // The logged argument lacks the actor.
+	case t != l.rule.argumentType: // The logged argument lacks the actor.
 		return false
 	case value.FieldIndex(t, key) != nil:
 		return isActor(key)
@@ -216,6 +235,7 @@ func (l *logSubject) NamesActor(key string, logged gjson.Result) bool {
 	return false
 }
 
+// Value formats the model's value for a known key.
 func (l *logSubject) Value(key string) string {
 	v := l.getter(key)()
 	if !v.IsValid() {
@@ -228,6 +248,7 @@ func (l *logSubject) Value(key string) string {
 	return text
 }
 
+// getter returns the function that reads a key's value for the current action, or nil if the key is unknown.
 func (l *logSubject) getter(key string) func() reflect.Value {
 	getters := l.getters[l.rule]
 	if getters == nil || len(getters) > 1000 {
@@ -252,13 +273,13 @@ func (l *logSubject) ofArgument(rule *Rule, key string) func() reflect.Value {
 	}
 	t, argument := l.loggedArgument(rule)
 	switch i, name := value.FieldIndex(t, key), value.Fold(key); {
-	case name == "actor" && t != rule.typ: // even if the argument is another actor
+	case name == "actor" && t != rule.argumentType: // even if the argument is another actor
 		return func() reflect.Value { return l.argument().Field(0) }
 	case i != nil:
 		return func() reflect.Value { return value.FieldAt(argument(), i) }
 	case name == "arg" || t.PkgPath() != "" && name == value.Fold(t.Name()):
 		return argument
-	case name == "actor" && rule.actors:
+	case name == "actor" && rule.hasActor:
 		return func() reflect.Value { return reflect.ValueOf(l.step.Actor) }
 	}
 	return nil
@@ -281,7 +302,7 @@ func (l *logSubject) ofState(key string) func() reflect.Value {
 	named := value.FieldIndex(state.Type(), key)
 	var parts []func() reflect.Value // each is invalid for an actor that has no element
 	for _, f := range reflect.VisibleFields(state.Type()) {
-		if value.IndexedBy(f) != actorType || l.rule == nil || !l.rule.actors {
+		if value.IndexedBy(f) != actorType || l.rule == nil || !l.rule.hasActor {
 			continue
 		}
 		ofOtherRole := value.IsRole(f) && l.rule.group != nil && l.rule.group.Name != f.Name
@@ -323,14 +344,14 @@ func (l *logSubject) ofState(key string) func() reflect.Value {
 
 // ofBody resolves a key that names a field of the received message.
 func (l *logSubject) ofBody(key string) func() reflect.Value {
-	if l.rule == nil || l.rule.Type() == nil || !l.rule.actors {
+	if l.rule == nil || l.rule.Type() == nil || !l.rule.hasActor {
 		return nil
 	}
-	body := value.FieldIndex(l.rule.typ, "body")
+	body := value.FieldIndex(l.rule.argumentType, "body")
 	if body == nil {
 		return nil
 	}
-	i := value.FieldIndex(l.rule.typ.FieldByIndex(body).Type, key)
+	i := value.FieldIndex(l.rule.argumentType.FieldByIndex(body).Type, key)
 	if i == nil {
 		return nil
 	}

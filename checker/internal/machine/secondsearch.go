@@ -1,5 +1,15 @@
 package machine
 
+// This file confirms a pass by a second, simple search, which uses no symmetry and keeps nil and empty slices apart.
+// That is slow, so it runs only where no test of single calls can settle a doubt:
+//
+//   - the search has stored an empty slice as nil, or has resumed a checkpoint of a model that may have been edited
+//     since, and the model is small;
+//   - the symmetry was tested only in a sample, the check would fail for that, and the states without symmetry are
+//     few enough.
+//
+// A doubt that it does not settle becomes a warning.
+
 import (
 	"fmt"
 	"slices"
@@ -8,7 +18,6 @@ import (
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/explore"
-	"github.com/quorate/quorate/checker/internal/store"
 	"github.com/quorate/quorate/checker/report"
 )
 
@@ -21,79 +30,9 @@ const (
 	stepOverhead     = 48
 )
 
-// outcome summarizes the results of all functions of a model for one state.
-type outcome struct {
-	steps             uint64 // the sum of the hashes of the steps
-	violated, reached contract.PropSet
-	atoms             contract.Atoms
-}
-
-// observe evaluates everything in a state, and calls visit, if set, with each step that a search would take.
-func (w *Worker) observe(state string, visit func(*Step)) (o outcome) {
-	if len(w.d.atoms) > 0 {
-		o.atoms = w.atoms(stringBytes(state))
-	} else {
-		w.loadLasting(stringBytes(state))
-	}
-	o.violated, o.reached = w.check()
-	w.steps(func(s *Step) {
-		w.effort += stepOverhead + len(s.State)
-		o.steps += store.HashBytes(s.State, 0) * (uint64(s.Action)<<8 | uint64(s.Bound)<<1 | 1)
-		if s.Bound == 0 || s.Unsafe {
-			o.violated, o.reached = o.violated.Or(s.Violated), o.reached.Or(s.Reached)
-			if visit != nil {
-				visit(s)
-			}
-		}
-	})
-	return o
-}
-
-func (d *Definition) auditor(drop dropped) *Worker {
-	w := d.NewWorker()
-	w.dropped, w.unnumbered = drop, true
-	return w
-}
-
-// repeatFirst returns an error if a state no longer has its earliest outcome.
-func (d *Definition) repeatFirst(drop dropped, first map[string]outcome) error {
-	w := d.auditor(drop)
-	for state, was := range first {
-		if w.observe(state, nil) != was {
-			return d.unrepeatable(d.varying(w, state), d.text(stringBytes(state)))
-		}
-	}
-	return nil
-}
-
-// varying names the action whose steps from a state vary, if it can see that again.
-func (d *Definition) varying(w *Worker, state string) string {
-	var before []uint64
-	for range maxRepeats {
-		sums := make([]uint64, len(d.rules))
-		w.observe(state, func(s *Step) { sums[s.Action] += store.HashBytes(s.State, 0) })
-		for a := range before {
-			if sums[a] != before[a] {
-				return "action " + d.rules[a].name
-			}
-		}
-		before = sums
-	}
-	return "an action or property"
-}
-
-func (d *Definition) text(state []byte) string {
-	var parts []string
-	for _, f := range d.Describe(state) {
-		parts = append(parts, f.Path+": "+f.Value)
-	}
-	return "{" + strings.Join(parts, ", ") + "}"
-}
-
-// searchAgain confirms the pass of a small model where no test of single calls can: if the model may distinguish nil
-// from empty slices, may have been edited since a checkpoint, or has a symmetry that was tested only in a sample.
+// searchAgain runs the second search if it is needed and affordable.
 func (a *audit) searchAgain(r *checker.Result, sampledSymmetry bool) error {
-	d, emptied := a.setup.d, a.emptied()
+	d, emptied := a.setup.d, a.storedEmptyAsNil()
 	sampled := Warning{
 		Name:    "sampled symmetry",
 		Finding: "the symmetry was tested only in a sample, which can miss a rare tie-break by id",
@@ -103,8 +42,7 @@ func (a *audit) searchAgain(r *checker.Result, sampledSymmetry bool) error {
 	_, unanswered := d.Answer(sampled)
 	forSymmetry := sampledSymmetry && d.Objection(unanswered) != "" && r.Distinct*uint64(d.permutations) <= maxAudited
 	complete := false
-	switch {
-	case forSymmetry || (emptied || a.Resumed) && r.Distinct <= smallModel:
+	if forSymmetry || (emptied || a.Resumed) && r.Distinct <= smallModel {
 		var states int
 		var err error
 		if states, complete, err = a.secondSearch(r, forSymmetry); err != nil {
@@ -149,7 +87,7 @@ func (a *audit) secondSearch(r *checker.Result, thorough bool) (visited int, com
 		expected = min(expected*d.permutations, maxAudited)
 	}
 	holding, reached := d.verdictsOf(r)
-	w := d.auditor(a.setup.drop)
+	w := d.newProbe(a.setup.drop)
 	w.scratch.Strict = true
 	var states []string
 	seen := map[string]bool{}
@@ -163,10 +101,12 @@ func (a *audit) secondSearch(r *checker.Result, thorough bool) (visited int, com
 		add(&Step{State: w.scratch.Append(nil, d.codec, d.initial[i])})
 	}
 	for i := 0; i < len(states); i++ {
-		if i == min(4*expected+1000, maxAudited) || !thorough && expected > smallModel && w.effort > maxSymmetricWork {
+		tooMany := i == min(4*expected+1000, maxAudited)
+		tooSlow := !thorough && expected > smallModel && w.effort > maxSymmetricWork
+		if tooMany || tooSlow {
 			return i, false, nil
 		}
-		o := w.observe(states[i], add)
+		o := w.outcomeOf(states[i], add)
 		if wrong := o.violated.And(holding); wrong.Any() {
 			return i, false, a.unconfirmed(wrong, "is violated in or after the state "+d.text(w.plainOf(stringBytes(states[i]))))
 		}
@@ -178,12 +118,13 @@ func (a *audit) secondSearch(r *checker.Result, thorough bool) (visited int, com
 	return len(states), true, err
 }
 
+// unconfirmed is the error for a property on which the two searches disagree. It lists the possible causes.
 func (a *audit) unconfirmed(properties contract.PropSet, finding string) error {
 	var causes []string
 	if a.Resumed {
 		causes = append(causes, "the model was edited after the checkpoint was written: run it from the start")
 	}
-	if a.emptied() {
+	if a.storedEmptyAsNil() {
 		causes = append(causes, "the model distinguishes a nil slice from an empty one, which the checker stores as nil: test len, or add a bool to the state")
 	}
 	if a.Symmetry {
