@@ -13,7 +13,7 @@ import (
 // are stored, and how guards are observed. Both rely on what it does, and tests can only sample that. So whoever changes
 // that code first checks that the contracts in internal/proof/meaning/contracts.go still hold, for all values, and that
 // the view in spec/internal/rounds/view.go still hides epochs and writers.
-const reviewed = "5aaf7eb0a990122e"
+const reviewed = "45b626f76b0a0b48"
 
 // reviewedOfProcesses is the digest of the further code that the proof of spec/composed takes on trust: the storage of
 // records, and the loops over them. Whoever changes it first checks internal/proof/meaning/processcontracts.go.

@@ -1,6 +1,6 @@
 # How Go tests are run, and those beyond `make test`. CONTRIBUTING.md explains the levels.
 
-.PHONY: test-merge test-release repeat wrappers race reach caught five crash walk fuzz edits nearby
+.PHONY: test-packages stale-faults test-merge test-release repeat wrappers race reach caught five crash walk fuzz edits nearby
 
 # Many tests wait for processes and disks, so two packages per CPU are tested at once, if each has a GiB.
 JOBS ?= $(call least,2 * $(CPUS),($(MEMORY) + 1023) / 1024)
@@ -11,6 +11,13 @@ USERLIMIT := $(GOMEMLIMIT)
 TESTLIMIT = $(or $(USERLIMIT),$(call least,3072,$(MEMORY) / 2 / $(JOBS))MiB)
 # make lint runs go vet. On a busy machine, the slowest package needs more than the ten minutes that Go allows by default.
 TEST = GOMEMLIMIT=$(TESTLIMIT) GOGC=$(TESTGOGC) go test -toolexec 'env GOGC=$(GOGC)' -vet=off -timeout=20m -p=$(JOBS)
+
+# These two are steps of make verdict.
+test-packages:
+	@$(call in_modules,$(MODULES)) env $(TEST) $(TESTFLAGS) $(PACKAGES)
+
+stale-faults:
+	@TESTLEVEL=merge $(TEST) -count=1 -run TestNoFaultIsStale ./internal/conformance/defects
 
 # added_by runs the tests that a level adds or extends, with a command: in PACKAGES, or else in all modules.
 # echo lets the shell expand PACKAGES before it becomes one argument.

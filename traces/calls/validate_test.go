@@ -75,7 +75,7 @@ func TestRejects(t *testing.T) {
 
 func TestMalformed(t *testing.T) {
 	for _, c := range []struct{ old, new, want string }{
-		{`"Lead","epoch":1}`, `"Le`, "calls-1.ndjson:3: unexpected EOF"},
+		{`"Lead","epoch":1}`, `"Le`, "calls-1.ndjson:3: byte 19: action: unexpected EOF"},
 		{`"Lead"`, `"Follow"`, `unknown action "Follow"`},
 		{`{"v":1`, `{"v":2`, "format version 2"},
 		{`"Apply","end":1`, `"Apply","end":1000000000000`, "has 0 records"},
