@@ -86,7 +86,7 @@ func downloadBetween(t *testing.T, before, after int64) ([]snapshot.ID, error) {
 
 	h := newHealer(own, HealOptions{})
 	defer h.close()
-	a := &answer{Report: copies.Report{Rewrites: before}, remote: copies.Remote{Conn: conn, Cluster: "c"}}
+	a := &answer{Rewrites: before, remote: copies.Remote{Conn: conn, Cluster: "c"}}
 	failure := h.downloadSnapshot(t.Context(), a, ".", id)
 	kept, err := snapshot.List(ownDisk, ".")
 	require.NoError(t, err)

@@ -73,8 +73,8 @@ func randomize(v reflect.Value, random *rand.Rand) {
 	}
 	switch v.Kind() {
 	case reflect.Struct:
-		for i := range v.NumField() {
-			randomize(v.Field(i), random)
+		for _, field := range v.Fields() {
+			randomize(field, random)
 		}
 	case reflect.Pointer:
 		v.Set(reflect.New(v.Type().Elem()))

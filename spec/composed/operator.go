@@ -17,7 +17,7 @@ func (x *Ctx) operate(a Action, p *Process, peer int, out *Outbox) bool {
 	case a == SetAside:
 		return hasExited && x.setAside(p)
 	case hasExited:
-		out.send(Msg{Msg: kraft.Msg{Src: p.ID, Dst: kraft.ID(peer + 1)}, Purpose: ForOperator})
+		out.send(Msg{Src: p.ID, Dst: kraft.ID(peer + 1), Purpose: ForOperator})
 	}
 	return hasExited
 }
@@ -27,7 +27,7 @@ func (x *Ctx) listVoter(p *Process, m *Msg, out *Outbox) bool {
 	if p.Role != kraft.Leader || !p.Voters.Has(m.Src) && !x.Rules.FormatsAnyLog {
 		return false
 	}
-	out.send(Msg{Msg: kraft.Msg{Src: p.ID, Dst: m.Src, Response: true}, Purpose: ForOperator})
+	out.send(Msg{Src: p.ID, Dst: m.Src, Response: true, Purpose: ForOperator})
 	return true
 }
 

@@ -121,7 +121,7 @@ func (e *processExamples) checkCall(t *testing.T, c Contract) bool {
 func TestProcessContracts(t *testing.T) {
 	returned := make([]int, len(ProcessContracts))
 	for seed := range testlevel.Pick[uint64](500, 5_000, 100_000) {
-		e := &processExamples{examples: examples{Rand: rand.New(rand.NewPCG(seed, 0))}, origins: map[any]origin{}}
+		e := &processExamples{Rand: rand.New(rand.NewPCG(seed, 0)), origins: map[any]origin{}}
 		tryExamples, traceOrigin = e.forall, e.trace
 		var r Replica
 		for range e.IntN(7) {
