@@ -1,5 +1,8 @@
 package main
 
+// This file has the command campaign, which lists, runs and merges the jobs of a plan. Package campaign does the
+// work.
+
 import (
 	"context"
 	"encoding/json"
@@ -46,7 +49,7 @@ flags is a list of words, as ["-set", "epochs=3"]. Each job writes one file to -
 	f := &campaignFlags{}
 	sub := func(name, short, long string, run func(*cobra.Command, []campaign.Job) error) *cobra.Command {
 		c := &cobra.Command{
-			Use: name + " PLAN", Short: short, Long: long, Args: one("campaign " + name + " needs one plan, a TOML file"),
+			Use: name + " PLAN", Short: short, Long: long, Args: exactlyOne("campaign " + name + " needs one plan, a TOML file"),
 			Example: "  quorate campaign " + name + " plan.toml",
 			RunE: func(cmd *cobra.Command, args []string) error {
 				jobs, err := campaign.Read(cmd.Context(), args[0], runModels)

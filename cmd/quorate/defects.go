@@ -1,5 +1,8 @@
 package main
 
+// This file has the command defects. It first requires that the unchanged code passes, and then tries each planted
+// defect.
+
 import (
 	"fmt"
 	"regexp"

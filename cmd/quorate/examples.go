@@ -1,5 +1,8 @@
 package main
 
+// This file has the command examples, which writes the embedded sample files, so that the examples of the help work
+// without a clone.
+
 import (
 	"errors"
 	"fmt"

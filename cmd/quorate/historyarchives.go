@@ -1,5 +1,8 @@
 package main
 
+// This file keeps history check from passing a run of which some files lie in an archive. It does not check archives,
+// but looks into them, and withholds the verdict if they may matter.
+
 import (
 	"fmt"
 	"os"
@@ -30,8 +33,8 @@ func isArchive(path string) bool {
 }
 
 // relevantArchives returns the archives that may hold files which the check of some histories would read.
-func relevantArchives(paths []string, beside []historyFile) (list []historyArchive) {
-	isOfLog := func(f historyFile) bool {
+func relevantArchives(paths []string, beside []historyRun) (list []historyArchive) {
+	isOfLog := func(f historyRun) bool {
 		object, _ := history.ObjectOf(f.path) // the check reports a file that cannot be read
 		return object == ""
 	}
@@ -73,8 +76,8 @@ func inspectArchive(path string, hasLog bool) historyArchive {
 	return a
 }
 
-// markPacked notes in each run the archive that has another file with its header.
-func markPacked(runs []historyFile, archives []historyArchive) {
+// markArchived notes in each run the archive that has another file with its header.
+func markArchived(runs []historyRun, archives []historyArchive) {
 	if len(archives) == 0 {
 		return
 	}
@@ -86,11 +89,11 @@ func markPacked(runs []historyFile, archives []historyArchive) {
 	}
 	for i := range runs {
 		if heading, hasHeader := history.HeadingOf(runs[i].path); hasHeader {
-			runs[i].packedIn = packed[heading]
+			runs[i].archivedIn = packed[heading]
 		}
 	}
 }
 
-func (a historyArchive) report() *commonReport {
-	return &commonReport{Name: a.path, Verdict: linear.Undecided.String(), Why: a.why + ": " + unpackIt}
+func (a historyArchive) report() *baseReport {
+	return &baseReport{Name: a.path, Verdict: linear.Undecided.String(), Why: a.why + ": " + unpackIt}
 }

@@ -1,5 +1,7 @@
 package main
 
+// This file has the command kafka, and the flags by which its subcommands select the builds of Kafka to run.
+
 import (
 	"errors"
 

@@ -1,5 +1,7 @@
 package main
 
+// This file has kafka play, which runs one schedule on each build of Kafka, and prints its steps and findings.
+
 import (
 	"errors"
 	"fmt"
@@ -37,7 +39,7 @@ Exit codes: 0 nothing new, 1 a new or unexpected finding, 2 the script or the bu
   quorate kafka play split-brain out/patched-classes:4.4.0 -fail-on split-brain
   quorate kafka play script.txt 4.1.0 -format html -o run.html
   quorate kafka play 17 4.0.0 -logs out/logs`,
-		Args: some("kafka play: name a known bug, a script or a seed"),
+		Args: atLeastOne("kafka play: name a known bug, a script or a seed"),
 		RunE: p.run,
 	}
 	p.register(cmd)

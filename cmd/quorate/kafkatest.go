@@ -1,5 +1,8 @@
 package main
 
+// This file has kafka test, which runs many random schedules on each build of Kafka, and writes a report for each new
+// finding.
+
 import (
 	"encoding/json"
 	"errors"

@@ -1,5 +1,7 @@
 package main
 
+// This file decides which findings fail kafka test and kafka play, and writes their results for CI.
+
 import (
 	"errors"
 	"fmt"
@@ -18,9 +20,9 @@ import (
 // kafkaJob holds the flags that kafka test and kafka play share, and the results of their builds.
 type kafkaJob struct {
 	kafkaFlags
-	expect, junit string
-	policy        kafkatest.Policy
-	summaries     []*kafkatest.Summary
+	expect, junit string               // the paths of -expect and -junit
+	policy        kafkatest.Policy     // which findings fail the job
+	summaries     []*kafkatest.Summary // one for each build so far
 }
 
 func (j *kafkaJob) register(cmd *cobra.Command) {

@@ -1,11 +1,11 @@
 package main
 
+// This file has the command metadata check, which prints the report of package metadatalog and turns it into an exit
+// code.
+
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
-	"os"
 
 	"github.com/spf13/cobra"
 
@@ -37,7 +37,7 @@ damaged or unreadable file, 3 no verdict: records are missing and no snapshot re
 or they are of a newer Kafka.`,
 		Example: `  quorate metadata check /var/lib/kafka/data
   quorate metadata check -format html -o cluster.html controller-1 controller-2 controller-3`,
-		Args: some("metadata check: no log given: name the __cluster_metadata-0 directory of a controller or broker, or a parent directory"),
+		Args: atLeastOne("metadata check: no log given: name the __cluster_metadata-0 directory of a controller or broker, or a parent directory"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := out.validate("metadata check"); err != nil {
 				return err
@@ -68,57 +68,4 @@ or they are of a newer Kafka.`,
 	}
 	out.register(cmd)
 	return cmd
-}
-
-// reportFlags select the format and the destination of a report.
-type reportFlags struct {
-	format, file string
-	asJSON       bool
-}
-
-func (o *reportFlags) register(cmd *cobra.Command) {
-	f := cmd.Flags()
-	f.StringVar(&o.format, "format", "text", "text, json, or html (a page with a timeline)")
-	f.BoolVar(&o.asJSON, "json", false, "short for -format json")
-	f.StringVarP(&o.file, "output", "o", "", "write to this file")
-	command.Complete(cmd, "format", command.Fixed("text", "json", "html"))
-}
-
-func (o *reportFlags) validate(name string) error {
-	if o.asJSON {
-		o.format = "json"
-	}
-	if o.format != "text" && o.format != "json" && o.format != "html" {
-		return fmt.Errorf("%s: -format %s: use text, json or html", name, o.format)
-	}
-	return nil
-}
-
-func (o *reportFlags) write(cmd *cobra.Command, r interface {
-	WriteText(io.Writer) error
-	WriteHTML(io.Writer) error
-}) error {
-	return writeTo(cmd.OutOrStdout(), o.file, func(w io.Writer) error {
-		switch o.format {
-		case "text":
-			return r.WriteText(w)
-		case "html":
-			return r.WriteHTML(w)
-		}
-		e := json.NewEncoder(w)
-		e.SetIndent("", "  ")
-		return e.Encode(r)
-	})
-}
-
-// writeTo writes to a file, or to w if none is named.
-func writeTo(w io.Writer, file string, write func(io.Writer) error) error {
-	if file == "" {
-		return write(w)
-	}
-	f, err := os.Create(file)
-	if err != nil {
-		return err
-	}
-	return errors.Join(write(f), f.Close())
 }

@@ -1,5 +1,7 @@
 package main
 
+// This file has trace degrade, which copies a run without some fields or nodes.
+
 import (
 	"errors"
 	"fmt"
@@ -32,7 +34,7 @@ What nodes have recorded stays a recording, which is checked without a search. I
 log, and either durable or flushed. To remove those, it is converted to traces, which fails
 if it has a broker, a kill, a new disk or several files of a node.`,
 		Example: "  quorate trace degrade -o out/less -without action,log,durable,hw -lose 3 out/run/seed-1",
-		Args:    some("trace degrade: name one run: its directories, archives or files"),
+		Args:    atLeastOne("trace degrade: name one run: its directories, archives or files"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if out == "" {
 				return errors.New("trace degrade needs an output directory: -o DIR")

@@ -1,5 +1,8 @@
 package main
 
+// This file has trace import, which converts Kafka's logs to traces. trace degrade and trace shrink write their runs
+// with it too.
+
 import (
 	"encoding/json"
 	"errors"
@@ -41,7 +44,7 @@ is its line number in the log. To validate logs directly, with log lines in a re
 
 Exit codes: 0 read, 2 a line that cannot be read.`,
 		Example: "  quorate trace import kafka-log -o out/kafka raft-1.log raft-2.log raft-3.log",
-		Args:    some("trace import kafka-log: no logs given"),
+		Args:    atLeastOne("trace import kafka-log: no logs given"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if out == "" {
 				return errors.New("trace import kafka-log needs an output directory: -o DIR")

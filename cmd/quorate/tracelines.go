@@ -1,5 +1,7 @@
 package main
 
+// This file has trace lines, which prints a trace or a recording as lines of JSON.
+
 import (
 	"bufio"
 	"cmp"
@@ -26,7 +28,7 @@ the other, each from its oldest entry.
 
 Exit codes: 0 all printed, 2 malformed input, 3 a file of the run was left out.`,
 		Example: `  quorate trace lines out/run/node-1.events.zst | jq 'select(.action == "BecomeLeader")'`,
-		Args:    some("trace lines: name a trace file, or one run"),
+		Args:    atLeastOne("trace lines: name a trace file, or one run"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			out := bufio.NewWriterSize(cmd.OutOrStdout(), 1<<16)
 			err := printLines(cmd, out, args)

@@ -1,5 +1,8 @@
 package main
 
+// This file has trace shrink, which writes the smallest part of a run that is still rejected. Recordings and plain
+// traces are shrunk in different ways.
+
 import (
 	"context"
 	"errors"
@@ -41,7 +44,7 @@ stops the search and writes the smallest run found so far.
 Exit codes: 0 written, 1 the run is not rejected, 2 malformed input or a file that cannot
 be read or written, 3 written after an interrupt.`,
 		Example: "  quorate trace shrink -o out/less out/run",
-		Args:    some("trace shrink: name one run: its directories, archives or files"),
+		Args:    atLeastOne("trace shrink: name one run: its directories, archives or files"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch {
 			case out == "":

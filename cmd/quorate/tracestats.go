@@ -1,5 +1,7 @@
 package main
 
+// This file measures the speed and the memory of a validation, for trace check -stats.
+
 import (
 	"fmt"
 	"os"
@@ -19,7 +21,7 @@ const sampleEvery = 10_000
 type sample struct {
 	events int64
 	cpu    time.Duration
-	rss    int64
+	rss    int64 // resident bytes
 }
 
 // measure holds the cost of a validation.

@@ -1,5 +1,7 @@
 package main
 
+// This file has trace strength, which reports what a run covers, and which known bugs it would reveal.
+
 import (
 	"encoding/json"
 	"fmt"
@@ -27,7 +29,7 @@ the effect of omitting a field.
 Exit codes: 0 all accepted, 1 one rejected, 2 malformed input, 3 no verdict, as for
 quorate trace check.`,
 		Example: "  quorate trace strength traces/recorded/seed-3",
-		Args:    some("trace strength: no runs given: name directories with node-*.ndjson files, or the files themselves"),
+		Args:    atLeastOne("trace strength: no runs given: name directories with node-*.ndjson files, or the files themselves"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			found, err := findRuns(cmd, args)
 			if err != nil {
@@ -43,7 +45,7 @@ quorate trace check.`,
 				if err != nil {
 					return err
 				}
-				worst = worst.Worse(traceExits[s.Verdict])
+				worst = worst.Worse(traceExitCodes[s.Verdict])
 				if asJSON {
 					err = json.NewEncoder(cmd.OutOrStdout()).Encode(struct {
 						Name string `json:"name"`

@@ -1,5 +1,7 @@
 package sim
 
+// This file starts and stops the recording of a node in the middle of a run, as an operator may.
+
 import "github.com/quorate/quorate/impl/driver"
 
 // attach starts recording the node as soon as an event can describe its state, or at its next start if it is down.

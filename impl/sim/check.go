@@ -1,5 +1,8 @@
 package sim
 
+// This file checks the events of all nodes as they happen, without the specification. It compares logs by the digests
+// at the ends of their batches.
+
 import (
 	"fmt"
 	"slices"

@@ -1,5 +1,8 @@
 package sim
 
+// This file crashes nodes and loses their disks, and checks at the next start that a disk holds all that its events
+// called durable.
+
 import (
 	"fmt"
 	"slices"

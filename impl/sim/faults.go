@@ -1,5 +1,7 @@
 package sim
 
+// This file draws the random faults of a run, and applies them to nodes and disks.
+
 import (
 	"slices"
 

@@ -1,5 +1,7 @@
 package sim
 
+// This file simulates the connections between nodes, and the messages in transit on them.
+
 import (
 	"slices"
 

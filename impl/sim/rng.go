@@ -1,5 +1,7 @@
 package sim
 
+// This file has the simulator's source of randomness.
+
 // rng is splitmix64: small, seedable, the same everywhere.
 type rng struct{ state uint64 }
 

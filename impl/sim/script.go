@@ -1,5 +1,7 @@
 package sim
 
+// This file names the parts of a run that can be left out, so that a failing run can be shrunk and repeated.
+
 import (
 	"fmt"
 	"math"

@@ -1,5 +1,8 @@
 package sim
 
+// This file reduces a failing run. It leaves out one part after another, and keeps each change with which the run
+// still fails.
+
 import "math"
 
 // Shrink searches for a smaller run that also fails: one with fewer steps, kinds of faults, replicas, clients and
@@ -23,6 +26,7 @@ func Shrink(cfg Config, stats Stats, runs int, fails func(Config) (Stats, bool))
 	return s.best, s.stats
 }
 
+// shrinker holds the smallest failing configuration so far, with the statistics of its run.
 type shrinker struct {
 	best        Config
 	stats       Stats

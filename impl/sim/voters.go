@@ -1,5 +1,7 @@
 package sim
 
+// This file adds what a dynamic quorum needs: its first disks, its bootstrap servers, and changes of its voters.
+
 import (
 	"errors"
 	"fmt"

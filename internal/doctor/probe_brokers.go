@@ -1,5 +1,7 @@
 package doctor
 
+// This file asks the running brokers, and those that they advertise, about the cluster and about themselves.
+
 import (
 	"cmp"
 	"context"

@@ -1,5 +1,7 @@
 package doctor
 
+// This file reads the certificates of the TLS listeners, without logging in to them.
+
 import (
 	"cmp"
 	"context"

@@ -1,5 +1,8 @@
 package doctor
 
+// This file finds out which node answers at an address, since an address may lead to another node than the one that
+// advertises it.
+
 import (
 	"cmp"
 	"context"

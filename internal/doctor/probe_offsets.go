@@ -1,5 +1,8 @@
 package doctor
 
+// This file asks the leader of each partition for its latest offset, which shows whether it really serves the
+// partition.
+
 import (
 	"context"
 	"errors"

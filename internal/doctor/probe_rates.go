@@ -1,5 +1,7 @@
 package doctor
 
+// This file reads the quotas and the progress of reassignments, which can make a healthy cluster seem stuck.
+
 import (
 	"context"
 	"maps"
@@ -42,6 +44,7 @@ func readQuotas(s *session) (all []quota, seen bool) {
 	return all, true
 }
 
+// partitionName identifies a partition by the name of its topic.
 type partitionName struct {
 	topic  string
 	number int32

@@ -1,5 +1,7 @@
 package doctor
 
+// This file has the probe's connection to one address.
+
 import (
 	"context"
 	"crypto/tls"

@@ -1,5 +1,7 @@
 package doctor
 
+// This file reads all partitions from one broker, with their reassignments and settings.
+
 import (
 	"cmp"
 	"context"

@@ -1,5 +1,8 @@
 package doctor
 
+// This file reads the configuration files of nodes into the model. Secrets are replaced as they are read, so that no
+// report can show one.
+
 import (
 	"errors"
 	"fmt"
@@ -21,8 +24,8 @@ import (
 // configuration is a node's properties file, without its secrets.
 type configuration struct {
 	file    string
-	node    int32
-	entries map[string]properties.Entry
+	node    int32                       // its node.id, or -1
+	entries map[string]properties.Entry // by key
 }
 
 const (

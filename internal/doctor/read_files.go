@@ -1,5 +1,8 @@
 package doctor
 
+// This file fills the model from the data directories: the copies of the metadata log, the voters and brokers that
+// they name, and the partitions. It runs after the logs are read, and keeps what they say where they may be newer.
+
 import (
 	"cmp"
 	"encoding/binary"
@@ -91,6 +94,7 @@ func (c *cluster) readFloors(files []bundle.File) {
 	}
 }
 
+// ownerLine finds the node's id in a meta.properties that cannot be parsed.
 var ownerLine = regexp.MustCompile(`(?m)^node\.id=(\d+)\r?$`)
 
 // readOwners records each meta.properties that Kafka would reject, with the node that it still names, or -1.
@@ -197,6 +201,11 @@ func (c *cluster) addImage(m *image.Image, source string) {
 			n.registration = evidence{File: source, Text: registrationText(n)}
 		}
 	}
+	c.addPartitions(m, source)
+}
+
+// addPartitions adds the partitions of the metadata, and for each running broker one directory that it no longer serves.
+func (c *cluster) addPartitions(m *image.Image, source string) {
 	c.partitions = newPartitions(source)
 	const key = "min.insync.replicas"
 	shared, _ := m.Config(configdef.Broker, "", key)
@@ -211,7 +220,8 @@ func (c *cluster) addImage(m *image.Image, source string) {
 			c.partitions.add(t.Name, p, minISR)
 			for i, dir := range p.Directories[:min(len(p.Directories), len(p.Replicas))] {
 				id := p.Replicas[i]
-				if b := m.Brokers[id]; b != nil && !b.Fenced && !failed[id] && (p.Leader < 0 || !slices.Contains(p.Isr, id)) && isOffline(dir, b.LogDirs) {
+				b, outOfSync := m.Brokers[id], p.Leader < 0 || !slices.Contains(p.Isr, id)
+				if b != nil && !b.Fenced && !failed[id] && outOfSync && isOffline(dir, b.LogDirs) {
 					failed[id] = true
 					c.node(id).failedDirs = append(c.node(id).failedDirs, located{"", evidence{File: source,
 						Text: fmt.Sprintf("%s-%d is in the directory %s, which broker %d does not serve", t.Name, p.PartitionID, dir, id)}})

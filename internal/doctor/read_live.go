@@ -1,5 +1,9 @@
 package doctor
 
+// This file fills the model of the cluster from the responses that the probe has collected. The leader's description
+// of the quorum and one broker's metadata say who should be at each address, and the response from that address says
+// who is.
+
 import (
 	"fmt"
 	"maps"
@@ -14,6 +18,7 @@ import (
 	"github.com/quorate/quorate/kafka/records"
 )
 
+// replicaState is what a leader reports about one voter or observer.
 type replicaState = kmsg.DescribeQuorumResponseTopicPartitionReplicaState
 
 // silence returns how long ago a replica last fetched, by the leader's clock.
@@ -21,7 +26,8 @@ func silence(q *kmsg.DescribeQuorumResponseTopicPartition, v replicaState) time.
 	return age(q, v.LastFetchTimestamp)
 }
 
-// age returns how long ago a time on the leader's clock is.
+// age returns how long ago a time on the leader's clock is. The latest fetch of a voter stands for the leader's
+// present.
 func age(q *kmsg.DescribeQuorumResponseTopicPartition, millis int64) time.Duration {
 	var now int64
 	for _, w := range q.CurrentVoters {
@@ -76,6 +82,7 @@ func (r *Report) addResponses() {
 	if leader != nil {
 		return
 	}
+	// No leader has answered. Say which input would tell more.
 	c.leader = -1
 	c.leaderless = slices.ContainsFunc(c.live, func(l Response) bool { return l.answered && (l.broker == nil || !l.broker.forwards) })
 	need := "the controller listeners' addresses of all voters, and -command-config if they use TLS or SASL"
@@ -90,7 +97,8 @@ func (r *Report) addResponses() {
 // addQuorum fills the model from a leader's description of the quorum.
 func (c *cluster) addQuorum(leader *Response) {
 	q := leader.quorum
-	c.asked, c.leader, c.epoch, c.leaderless, c.voters = true, q.LeaderID, q.LeaderEpoch, false, nil
+	c.asked, c.leaderless = true, false
+	c.leader, c.epoch, c.voters = q.LeaderID, q.LeaderEpoch, nil
 	describe := func(role string, v replicaState) {
 		n := c.node(v.ReplicaID)
 		if n.fetches && !fetches(q, v) { // an earlier disk or process with the same id
@@ -185,62 +193,88 @@ func (c *cluster) addListing(l *listing, address string) {
 	}
 }
 
-// addListener records whether the node at an address responds.
+// addListener applies the response from one address to each node that has the address. If another node has answered
+// there, that is recorded in the node's visits, and the response changes nothing else about it.
 func (c *cluster) addListener(r *Response) {
 	view := &brokerView{}
 	if source := sourceOf(c.live); source != nil {
 		view = source.broker
 	}
-	leader := leaderOf(c.live)
 	for _, n := range c.nodes {
 		stranger := r.stranger(n.id, view)
-		found := visit{address: r.Address, role: "voter", confirmed: slices.Contains(r.responders, n.id), stranger: stranger}
-		switch {
-		case !r.answered:
-		case r.broker == nil && leader != nil && c.votes(n) && leader.voters[n.id] == r.Address:
-			n.visits = append(n.visits, found)
-		case r.broker != nil && view.unfenced[n.id] == r.Address:
-			found.role, found.confirmed = "broker", found.confirmed || r.broker.offsets.served > 0 // only a leader has offsets
-			n.visits = append(n.visits, found)
-			if stranger == "" {
-				n.offsets = r.broker.offsets
-			}
+		if r.answered {
+			c.addVisit(n, r, view, stranger)
 		}
-		switch {
-		case stranger != "": // the response says nothing about this node
-		case r.broker == nil && slices.Contains(n.controllerAt, r.Address):
-			n.answers = n.answers || r.answered
-			if r.answered || r.silent { // either outdates the log
-				n.standby = evidence{}
-			}
-			if r.standby != "" {
-				n.standby = evidence{File: r.Address, Text: r.standby}
-			}
-			if r.closesLogin {
-				n.closesLogin = r.evidence()
-			}
-			if r.silent {
-				n.controllerSilent, n.hangs = r.evidence(), r.hangs
-			}
-		case r.broker == nil || !slices.Contains(n.brokerAt, r.Address):
+		switch isBroker := r.broker != nil; {
+		case stranger != "":
+		case !isBroker && slices.Contains(n.controllerAt, r.Address):
+			n.addControllerResponse(r)
+		case !isBroker || !slices.Contains(n.brokerAt, r.Address): // the address is not this node's
 		case r.answered:
-			if view.unfenced[n.id] == r.Address {
-				n.brokerAnswers, n.topics, n.sizes = true, r.broker.topics, r.broker.sizes
-			}
-			n.answers, n.settings = true, r.broker.settings
-			if n.fenced && !r.broker.forwards {
-				n.behind = r.evidence()
-			}
-			n.usesZooKeeper = r.broker.usesZooKeeper
-			if r.broker.dirsHang {
-				n.dirsSilent = evidence{File: r.Address, Text: "DescribeLogDirs timed out"}
-			}
-			for _, dir := range slices.Sorted(maps.Keys(r.broker.failedDirs)) {
-				n.failedDirs = append(n.failedDirs, located{dir, evidence{File: r.Address, Text: dir + ": " + r.broker.failedDirs[dir]}})
-			}
-		// Any failure counts at an advertised address, since another broker has accepted the same protocol and login.
-		case view.unfenced[n.id] == r.Address, view.fenced[n.id] == r.Address, view.unfenced[n.id] == "" && (r.silent || r.dropped && slices.Contains(n.plainAt, r.Address)):
+			n.addBrokerResponse(r, view)
+		case n.showsBrokerFailure(r, view):
 			n.brokerSilent, n.hangs = r.evidence(), r.hangs
 		}
 	}
+}
+
+// addVisit records who has answered, if the cluster itself lists the address for the node: as that of a voter, or of an
+// unfenced broker.
+func (c *cluster) addVisit(n *node, r *Response, view *brokerView, stranger string) {
+	leader := leaderOf(c.live)
+	found := visit{address: r.Address, role: "voter", confirmed: slices.Contains(r.responders, n.id), stranger: stranger}
+	switch {
+	case r.broker == nil && leader != nil && c.votes(n) && leader.voters[n.id] == r.Address:
+		n.visits = append(n.visits, found)
+	case r.broker != nil && view.unfenced[n.id] == r.Address:
+		found.role = "broker"
+		found.confirmed = found.confirmed || r.broker.offsets.served > 0 // only a leader has offsets
+		n.visits = append(n.visits, found)
+		if stranger == "" {
+			n.offsets = r.broker.offsets
+		}
+	}
+}
+
+// addControllerResponse records whether the node's controller listener answers, waits as a standby, or is silent.
+func (n *node) addControllerResponse(r *Response) {
+	n.answers = n.answers || r.answered
+	if r.answered || r.silent { // either outdates the log
+		n.standby = evidence{}
+	}
+	if r.standby != "" {
+		n.standby = evidence{File: r.Address, Text: r.standby}
+	}
+	if r.closesLogin {
+		n.closesLogin = r.evidence()
+	}
+	if r.silent {
+		n.controllerSilent, n.hangs = r.evidence(), r.hangs
+	}
+}
+
+// addBrokerResponse records what a broker has reported about its settings, topics and directories.
+func (n *node) addBrokerResponse(r *Response, view *brokerView) {
+	own := r.broker
+	n.answers, n.settings, n.usesZooKeeper = true, own.settings, own.usesZooKeeper
+	if view.unfenced[n.id] == r.Address {
+		n.brokerAnswers, n.topics, n.sizes = true, own.topics, own.sizes
+	}
+	if n.fenced && !own.forwards {
+		n.behind = r.evidence()
+	}
+	if own.dirsHang {
+		n.dirsSilent = evidence{File: r.Address, Text: "DescribeLogDirs timed out"}
+	}
+	for _, dir := range slices.Sorted(maps.Keys(own.failedDirs)) {
+		n.failedDirs = append(n.failedDirs, located{dir, evidence{File: r.Address, Text: dir + ": " + own.failedDirs[dir]}})
+	}
+}
+
+// showsBrokerFailure reports whether the lack of an answer is the broker's fault, and not that of the probe's protocol or login.
+func (n *node) showsBrokerFailure(r *Response, view *brokerView) bool {
+	if view.unfenced[n.id] == r.Address || view.fenced[n.id] == r.Address {
+		return true // another broker has advertised the address to the same protocol and login
+	}
+	return view.unfenced[n.id] == "" && (r.silent || r.dropped && slices.Contains(n.plainAt, r.Address))
 }

@@ -1,5 +1,8 @@
 package doctor
 
+// This file fills the model from the logs of the nodes, which package timeline has parsed: each node's last state and
+// settings, its failures to connect, and the conditions of the brokers.
+
 import (
 	"cmp"
 	"slices"
@@ -54,6 +57,12 @@ func (r *Report) readLogs(b *bundle.Bundle) {
 	}
 	c.addReplayed()
 	c.addDisconnections()
+	c.addFailedLinks()
+	c.addBrokerConditions()
+}
+
+// addFailedLinks sums up, for each node and peer, the failures to connect that the node has logged.
+func (c *cluster) addFailedLinks() {
 	c.failures = map[[2]int32]timeline.Symptom{}
 	for _, s := range c.symptoms(func(s *timeline.Symptom) bool { return s.Kind == timeline.Unreachable }) {
 		key := [2]int32{s.Node, s.Peer}
@@ -67,9 +76,13 @@ func (r *Report) readLogs(b *bundle.Bundle) {
 		}
 		c.failures[key] = all
 	}
-	for _, k := range logs.Conditions {
+}
+
+// addBrokerConditions gives each broker the conditions that the logs report about it.
+func (c *cluster) addBrokerConditions() {
+	for _, k := range c.logs.Conditions {
 		if k.Kind == timeline.Disconnected || k.Kind == timeline.TopicMissing || k.Kind == timeline.TopicRequested || k.Kind == timeline.MigrationWaits {
-			continue
+			continue // these do not show that the node is a broker
 		}
 		n := c.node(k.Node)
 		n.broker = true
@@ -135,7 +148,11 @@ func (c *cluster) addLimit(ofTopic bool, resource, key, value string, source evi
 func (c *cluster) addDisconnections() {
 	for _, k := range c.logs.Conditions {
 		n := c.nodes[k.Node]
-		if k.Kind != timeline.Disconnected || k.Count < 5 || k.Last.Sub(k.Evidence.At) < patience || n == nil || n.log == nil || n.log.Last.At.Sub(k.Last) > patience/2 && !n.log.Failed {
+		repeats := k.Count >= 5 && k.Last.Sub(k.Evidence.At) >= patience
+		if k.Kind != timeline.Disconnected || !repeats || n == nil || n.log == nil {
+			continue
+		}
+		if hasStopped := n.log.Last.At.Sub(k.Last) > patience/2; hasStopped && !n.log.Failed {
 			continue
 		}
 		id, _ := strconv.ParseInt(k.Name, 10, 32)

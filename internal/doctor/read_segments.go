@@ -1,5 +1,7 @@
 package doctor
 
+// This file validates the segments of the brokers' partitions, up to a limit on their size.
+
 import (
 	"bufio"
 	"bytes"

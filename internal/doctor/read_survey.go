@@ -1,5 +1,7 @@
 package doctor
 
+// This file compares the partitions in the brokers' directories with those that the metadata assigns to them.
+
 import (
 	"encoding/base64"
 	"fmt"

@@ -2,6 +2,8 @@
 
 package interop
 
+// This file has the helpers that send requests to running nodes, and describe their quorum.
+
 import (
 	"encoding/binary"
 	"fmt"

@@ -2,6 +2,8 @@
 
 package interop
 
+// This file compares how kraftd and Kafka's controller authorize the requests that brokers forward.
+
 import (
 	"encoding/json"
 	"fmt"

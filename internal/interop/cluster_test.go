@@ -2,6 +2,8 @@
 
 package interop
 
+// This file has the members of a test cluster, whose directories kraftd and Kafka can run in turn.
+
 import (
 	"context"
 	"fmt"
@@ -12,10 +14,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/quorate/quorate/impl/node/loopback"
 	"github.com/quorate/quorate/internal/shared/kraftdconfig"
 	"github.com/quorate/quorate/internal/shared/launch"
-	"github.com/stretchr/testify/require"
 )
 
 // Kafka's main classes.

@@ -2,6 +2,8 @@
 
 package interop
 
+// This file has the helpers that compare the logs of nodes byte for byte.
+
 import (
 	"bytes"
 	"fmt"
@@ -10,8 +12,9 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/quorate/quorate/impl/log"
 	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/impl/log"
 )
 
 // batchesOf reads the segments of a log, up to a torn tail.

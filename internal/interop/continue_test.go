@@ -2,6 +2,8 @@
 
 package interop
 
+// This file checks that kraftd and Kafka can each continue a directory that the other has written.
+
 import (
 	"bytes"
 	"testing"

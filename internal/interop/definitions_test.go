@@ -2,6 +2,8 @@
 
 package interop
 
+// This file compares our definitions of configuration keys with those of the Kafka under test.
+
 import (
 	"encoding/base64"
 	"fmt"
@@ -14,10 +16,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/quorate/quorate/impl/configdef"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/internal/simulation/differential"
-	"github.com/stretchr/testify/require"
 )
 
 // TestDefinitions generates the configuration definitions from the Kafka under test. impl/configdef/kafka.txt must

@@ -2,6 +2,8 @@
 
 package interop
 
+// This file compares kraftd with Kafka's controller on the random requests of package differential.
+
 import (
 	"flag"
 	"os"

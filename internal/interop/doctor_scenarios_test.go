@@ -2,6 +2,8 @@
 
 package interop
 
+// This file lists the known ways in which TestDoctorRecord breaks a cluster.
+
 import (
 	"maps"
 	"os"

@@ -2,6 +2,9 @@
 
 package interop
 
+// This file scores the doctor on clusters that were broken in known ways. One test records their files, which takes
+// long, and the other scores the doctor on them.
+
 import (
 	"encoding/json"
 	"flag"

@@ -2,6 +2,8 @@
 
 package interop
 
+// This file reproduces findings of docs/findings.md on a running controller of each kind.
+
 import (
 	"testing"
 

@@ -2,6 +2,8 @@
 
 package interop
 
+// This file records how Kafka's tool formats directories, and checks that Kafka starts on those of kraftd format.
+
 import (
 	"fmt"
 	"os"

@@ -2,6 +2,8 @@
 
 package interop
 
+// This file has the administrative changes of TestInject.
+
 import (
 	"fmt"
 	"slices"

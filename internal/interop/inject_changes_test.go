@@ -2,6 +2,8 @@
 
 package interop
 
+// This file has the changes of TestInject to processes, links, settings and files.
+
 import (
 	"cmp"
 	"fmt"

@@ -2,6 +2,8 @@
 
 package interop
 
+// This file has the client that decides for TestInject whether a cluster works.
+
 import (
 	"context"
 	"fmt"

@@ -2,6 +2,8 @@
 
 package interop
 
+// This file has the procedures of the manual that TestInject interrupts.
+
 import (
 	"fmt"
 	"os/exec"

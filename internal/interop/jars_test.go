@@ -2,6 +2,8 @@
 
 package interop
 
+// This file finds Java and the jars of the Kafka under test.
+
 import (
 	"context"
 	"errors"

@@ -2,6 +2,8 @@
 
 package interop
 
+// This file validates the metadata log of a real Kafka controller against the leadership specification.
+
 import (
 	"context"
 	"fmt"

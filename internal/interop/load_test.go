@@ -2,6 +2,9 @@
 
 package interop
 
+// This file has the brokers, the producer and the consumers that keep a test cluster busy, and that notice a lost
+// message.
+
 import (
 	"context"
 	"fmt"

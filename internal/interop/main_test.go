@@ -2,6 +2,8 @@
 
 package interop
 
+// This file prepares what all tests of this package need.
+
 import (
 	"errors"
 	"flag"

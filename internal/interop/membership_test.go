@@ -2,15 +2,18 @@
 
 package interop
 
+// This file changes the voters of dynamic quorums in which kraftd and Kafka take part.
+
 import (
 	"fmt"
 	"os/exec"
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/metaprops"
-	"github.com/stretchr/testify/require"
 )
 
 // dynamicMembers returns n members that use each other's addresses as bootstrap servers.

@@ -2,6 +2,8 @@
 
 package interop
 
+// This file moves a running cluster from Kafka's controllers to kraftd repeatedly, and requires that no alert fires.
+
 import (
 	"context"
 	"flag"

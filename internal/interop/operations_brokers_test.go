@@ -2,6 +2,8 @@
 
 package interop
 
+// This file lists the faults of brokers that TestDoctorOnOperations applies.
+
 import (
 	"bytes"
 	"os"

@@ -2,6 +2,8 @@
 
 package interop
 
+// This file lists the operational faults that TestDoctorOnOperations applies.
+
 import (
 	"context"
 	"net"
@@ -21,6 +23,7 @@ import (
 	"github.com/quorate/quorate/internal/node/client"
 )
 
+// operationalFault is a change to a running cluster, with the summary that the doctor should give.
 type operationalFault struct {
 	name string
 	// headline matches a right summary.

@@ -2,6 +2,8 @@
 
 package interop
 
+// This file asks the doctor about one running cluster, under each of a list of operational faults.
+
 import (
 	"bytes"
 	"context"

@@ -2,6 +2,8 @@
 
 package interop
 
+// This file measures the outages of real quorums of kraftd and of Kafka when their leader fails.
+
 import (
 	"context"
 	"flag"

@@ -2,6 +2,8 @@
 
 package interop
 
+// This file starts and stops the processes of kraftd, of Kafka and of its tools.
+
 import (
 	"context"
 	"fmt"

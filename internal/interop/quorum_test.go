@@ -2,6 +2,8 @@
 
 package interop
 
+// This file runs quorums in which kraftd and Kafka's controller vote together.
+
 import (
 	"bytes"
 	"os"

@@ -2,6 +2,8 @@
 
 package interop
 
+// This file operates a real cluster that records its steps, for the tests of recording_test.go.
+
 import (
 	"context"
 	"errors"

@@ -2,6 +2,8 @@
 
 package interop
 
+// This file validates the recordings of real clusters, with and without planted faults.
+
 import (
 	"flag"
 	"fmt"

@@ -2,6 +2,8 @@
 
 package interop
 
+// This file recovers clusters whose nodes are both broker and controller, by the steps that kraftd recover prints.
+
 import (
 	"context"
 	"encoding/json"

@@ -2,6 +2,8 @@
 
 package interop
 
+// This file checks that a recovery keeps the messages of a survivor when other brokers have lost their disks.
+
 import (
 	"encoding/json"
 	"errors"

@@ -2,6 +2,8 @@
 
 package interop
 
+// This file recovers clusters with real brokers by the manual's steps, and checks their messages.
+
 import (
 	"context"
 	"fmt"

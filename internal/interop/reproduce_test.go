@@ -2,6 +2,8 @@
 
 package interop
 
+// This file reproduces bugs of Kafka's controller on running nodes.
+
 import (
 	"encoding/binary"
 	"errors"

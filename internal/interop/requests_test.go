@@ -2,6 +2,8 @@
 
 package interop
 
+// This file draws the client requests for the comparisons of kraftd and Kafka.
+
 import (
 	"math"
 	"math/rand/v2"

@@ -2,6 +2,8 @@
 
 package interop
 
+// This file compares how kraftd and Kafka's own classes interpret security settings.
+
 import (
 	"crypto/x509"
 	"crypto/x509/pkix"

@@ -2,6 +2,8 @@
 
 package interop
 
+// This file checks that no broker of Kafka is fenced while the active controller has a lasting fault.
+
 import (
 	"context"
 	"errors"
@@ -239,6 +241,7 @@ func (n *sickNode) damage(t *testing.T) {
 	require.NoError(t, errors.Join(err, segment.Close()))
 }
 
+// sickListener is a listener that has the faults of its node.
 type sickListener struct {
 	host.Listener
 	n *sickNode
@@ -257,6 +260,7 @@ func (l sickListener) Accept() (net.Conn, error) {
 	return nil, syscall.EMFILE
 }
 
+// sickDisk is a file system that has the faults of its node.
 type sickDisk struct {
 	fs.FS
 	n *sickNode
@@ -277,6 +281,7 @@ func (d sickDisk) Create(name string) (fs.File, error) { return d.open(name, d.F
 
 func (d sickDisk) Open(name string) (fs.File, error) { return d.open(name, d.FS.Open) }
 
+// sickFile is an open file of a sickDisk.
 type sickFile struct {
 	fs.File
 	n         *sickNode

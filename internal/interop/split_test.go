@@ -2,6 +2,8 @@
 
 package interop
 
+// This file steers Kafka's controllers through a network that loses chosen messages.
+
 import (
 	"bytes"
 	"encoding/binary"

@@ -2,6 +2,8 @@
 
 package interop
 
+// This file has a broker without data, for tests that only need a broker's requests.
+
 import (
 	"fmt"
 

@@ -2,6 +2,8 @@
 
 package interop
 
+// This file runs the JVM in which TestSuite executes Kafka's tests.
+
 import (
 	"context"
 	"encoding/json"

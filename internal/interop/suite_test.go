@@ -2,6 +2,8 @@
 
 package interop
 
+// This file runs Kafka's own integration tests with kraftd as their controllers.
+
 import (
 	"crypto/sha256"
 	"encoding/json"

@@ -2,6 +2,8 @@
 
 package interop
 
+// This file checks that Kafka's own tools can query kraftd and read its files.
+
 import (
 	"fmt"
 	"os"
@@ -11,9 +13,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/log"
-	"github.com/stretchr/testify/require"
 )
 
 // TestTools queries a quorum of three kraftd with Kafka's tools, and reads their files with the dump tool.

@@ -2,6 +2,8 @@
 
 package interop
 
+// This file validates the logs of real Kafka controllers against the specification.
+
 import (
 	"fmt"
 	"os"

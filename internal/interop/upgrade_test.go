@@ -2,6 +2,8 @@
 
 package interop
 
+// This file upgrades running quorums with Kafka's tool.
+
 import (
 	"fmt"
 	"os/exec"

@@ -1,5 +1,7 @@
 package decisions
 
+// This file judges how the controller has answered the requests of brokers, by their epochs.
+
 import (
 	"cmp"
 	"slices"

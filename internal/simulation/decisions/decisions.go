@@ -42,6 +42,7 @@ const (
 	Sessions = "session under faults"
 )
 
+// judge compares the responses of one run with the states of its committed log.
 type judge struct {
 	exchange.History
 	*states

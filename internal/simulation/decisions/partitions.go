@@ -1,5 +1,7 @@
 package decisions
 
+// This file judges the changes of partitions by the rules of the leadership specification.
+
 import (
 	"cmp"
 	"errors"
@@ -58,6 +60,7 @@ func (j *judge) mayJoin(id int32, epoch, state int64) bool {
 	return rules.MayJoin(&c, 0, life)
 }
 
+// isrChange is a leader's request to change the ISR of one partition.
 type isrChange = kmsg.AlterPartitionRequestTopicPartition
 
 // alterPartition requires one state that explains the results for all partitions. Of a partition that the request names

@@ -52,6 +52,7 @@ type (
 	topic     = records.TopicRecord
 )
 
+// partitionID identifies a partition by the id of its topic.
 type partitionID struct {
 	topic  records.UUID
 	number int32

@@ -1,12 +1,15 @@
 package differential
 
+// This file generates the requests of brokers.
+
 import (
 	"encoding/binary"
 	"slices"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/kafka/records"
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // newestLevel is the highest metadata.version of Kafka 4.4.

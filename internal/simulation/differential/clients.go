@@ -1,5 +1,7 @@
 package differential
 
+// This file generates the requests about clients: their rights and their quotas.
+
 import (
 	"bytes"
 	"cmp"

@@ -1,9 +1,12 @@
 package differential
 
+// This file generates the requests that change the features of the cluster.
+
 import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/quorate/quorate/impl/image"
 	"github.com/quorate/quorate/impl/metadata"
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 func setFeature(name string, level int16, how int8) kmsg.Request {

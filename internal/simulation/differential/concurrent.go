@@ -1,5 +1,7 @@
 package differential
 
+// This file lets concurrent clients compete, with requests whose result does not depend on their order.
+
 import (
 	"errors"
 	"fmt"

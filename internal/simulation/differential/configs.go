@@ -1,13 +1,16 @@
 package differential
 
+// This file generates the requests that change configurations.
+
 import (
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 
-	"github.com/quorate/quorate/impl/configdef"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/quorate/quorate/impl/configdef"
 )
 
 const loggers int8 = 8
@@ -30,6 +33,7 @@ var brokerKeys = []string{
 	"leader.replication.throttled.rate", "cordoned.log.dirs", "listener.name.other.ssl.keystore.password", "plugin.key",
 }
 
+// setting is a key of a configuration, with a value that may be null.
 type setting struct {
 	name  string
 	value *string

@@ -1,5 +1,7 @@
 package differential
 
+// This file draws the steps of an episode from its seed.
+
 import (
 	"cmp"
 	"fmt"
@@ -8,11 +10,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/quorate/quorate/impl/configdef"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/kafka/records"
-	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // Episode is a list of steps that begins on an empty cluster.

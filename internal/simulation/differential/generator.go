@@ -1,5 +1,7 @@
 package differential
 
+// This file has the source of one step's requests.
+
 import (
 	"cmp"
 	"fmt"
@@ -8,9 +10,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/quorate/quorate/impl/image"
 	"github.com/quorate/quorate/kafka/records"
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // kinds maps each kind of step to the function that generates it.

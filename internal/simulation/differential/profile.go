@@ -1,5 +1,7 @@
 package differential
 
+// This file lists the configurations in which the two controllers are compared.
+
 import "maps"
 
 // ClusterID is the id with which both controllers must be formatted.

@@ -1,11 +1,14 @@
 package differential
 
+// This file offers the generated requests to the simulation, which sends them itself.
+
 import (
 	"math/rand/v2"
 	"slices"
 
-	"github.com/quorate/quorate/impl/image"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/quorate/quorate/impl/image"
 )
 
 // TokenSecret is the delegation.token.secret.key with which the requests of [Requests] can renew tokens.

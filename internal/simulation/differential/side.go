@@ -1,5 +1,7 @@
 package differential
 
+// This file has one side of the comparison: a controller, with the metadata in its log.
+
 import (
 	"bufio"
 	"bytes"
@@ -16,12 +18,13 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/quorate/quorate/impl/configdef"
 	"github.com/quorate/quorate/impl/image"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/kafka/records"
-	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // waitTimeout limits every wait.

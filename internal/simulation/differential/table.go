@@ -1,5 +1,7 @@
 package differential
 
+// This file counts the compared requests, for the report.
+
 import (
 	"compress/gzip"
 	"encoding/json"

@@ -1,11 +1,14 @@
 package differential
 
+// This file generates the requests about topics and their partitions.
+
 import (
 	"slices"
 	"strings"
 
-	"github.com/quorate/quorate/impl/configdef"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/quorate/quorate/impl/configdef"
 )
 
 // assignedTopic returns a topic with explicit replicas.

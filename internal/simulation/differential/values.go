@@ -1,5 +1,7 @@
 package differential
 
+// This file draws values for the keys of a configuration.
+
 import (
 	"math/rand/v2"
 	"regexp"

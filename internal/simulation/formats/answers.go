@@ -1,5 +1,7 @@
 package formats
 
+// This file records what a program has done with one command line, in a form that can be compared with Kafka's.
+
 import (
 	"crypto/sha256"
 	_ "embed"

@@ -1,5 +1,7 @@
 package formats
 
+// This file lists the rules by which kraftd format is meant to differ from Kafka's tool.
+
 import (
 	"fmt"
 	"slices"

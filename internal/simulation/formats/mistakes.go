@@ -1,5 +1,7 @@
 package formats
 
+// This file lists the mistakes that a drawn command line may have.
+
 import (
 	"fmt"
 	"slices"

@@ -1,5 +1,10 @@
 package outages
 
+// This file derives the bounds of a row from its runs, and decides whether a sample exceeds them.
+//
+// A row has two kinds of bounds. Each measure's median has one, and so has the share of slow runs. A run is slow if it
+// has waited for one more timeout than the others.
+
 import (
 	"fmt"
 	"maps"
@@ -12,9 +17,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
-
-// A row has two kinds of bounds. Each measure's median has one, and so has the share of slow runs. A run is slow if it
-// has waited for one more timeout than the others.
 
 // slack is the least room that a bound leaves, since no run repeats exactly. A recovery is 0 or at least [noticeable].
 var slack = Measures{NoWrite: 5, NoRead: 5, Recovery: 500, Failed: 3, Unfenced: 500, LoadFailed: 3, LoadUnknown: 3, LoadLatency: 5}
@@ -181,6 +183,7 @@ func (all slowShares) update(t *testing.T, name string, runs []Measures, bounds 
 	require.NoError(t, os.WriteFile(slowFile, text, 0o644))
 }
 
+// A few slow runs exceed their bound although the median keeps its own, and many do so with certainty.
 func TestSlowRunsExceedABoundThatTheMedianKeeps(t *testing.T) {
 	withSlow := func(slow int) []excess {
 		runs := slices.Repeat([]Measures{{NoWrite: 30}}, 48)

@@ -1,5 +1,7 @@
 package outages
 
+// This file measures how long a dead broker stays unfenced when the leader has a fault.
+
 import (
 	"errors"
 	"time"

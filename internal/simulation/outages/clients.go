@@ -1,5 +1,7 @@
 package outages
 
+// This file has the clients whose calls measure an outage.
+
 import (
 	"errors"
 	"time"

@@ -1,5 +1,7 @@
 package outages
 
+// This file gives the faults of package simcluster their nodes and times, and combines them.
+
 import (
 	"context"
 	"encoding/binary"

@@ -1,5 +1,7 @@
 package outages
 
+// This file describes partial partitions as graphs of the links that have failed.
+
 import (
 	"cmp"
 	"slices"

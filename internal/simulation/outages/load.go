@@ -1,5 +1,7 @@
 package outages
 
+// This file puts more callers on embedded nodes, and measures what becomes of their calls.
+
 import (
 	"cmp"
 	"errors"
@@ -11,6 +13,7 @@ import (
 	"github.com/quorate/quorate/internal/simulation/simcluster/embedded"
 )
 
+// method is a method of a node that takes a command or a query.
 type method = embedded.Method
 
 const apply, submit, query, queryStale = embedded.Apply, embedded.Submit, embedded.Query, embedded.QueryStale

@@ -1,5 +1,7 @@
 package outages
 
+// This file lists the rows of the table in which embedded nodes are under load.
+
 import (
 	"cmp"
 	"fmt"

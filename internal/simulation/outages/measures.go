@@ -1,5 +1,7 @@
 package outages
 
+// This file defines the figures of a run, and computes them from the clients' calls.
+
 import (
 	"errors"
 	"slices"
@@ -74,6 +76,7 @@ func (r *run) measure() {
 	}
 }
 
+// call is the record of one call of a client.
 type call = simcluster.Call
 
 // history holds calls in the order in which they began, and the interval that is measured.

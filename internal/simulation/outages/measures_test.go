@@ -1,5 +1,7 @@
 package outages
 
+// This file checks the measures themselves, on faults whose effect is known beforehand.
+
 import (
 	"cmp"
 	"context"
@@ -33,6 +35,7 @@ func measureFault(t *testing.T, f fault) (runs []Measures) {
 	return runs
 }
 
+// A pause of all nodes shows as an outage of its length, without a failed call or an election.
 func TestPauseIsMeasured(t *testing.T) {
 	pause := everywhere(during(1200*time.Millisecond, simcluster.Inject(simhost.Paused)))
 	for _, measures := range measureFault(t, pause) {
@@ -44,6 +47,7 @@ func TestPauseIsMeasured(t *testing.T) {
 	}
 }
 
+// If no node ever answers again, the outage lasts until the end of the run.
 func TestSilenceIsAnOutage(t *testing.T) {
 	for _, measures := range measureFault(t, everywhere(killed)) {
 		for _, m := range []Measure{NoWrite, NoRead, Recovery} {
@@ -53,6 +57,8 @@ func TestSilenceIsAnOutage(t *testing.T) {
 	}
 }
 
+// One node of three always fails, and another fails one kind of call from 7 s to 9 s. The recovery ends only after
+// that.
 func TestRecoveryNeedsAMajorityAndEveryKindOfCall(t *testing.T) {
 	at := func(second float64) time.Time { return time.UnixMilli(int64(1000 * second)) }
 	h := history{from: at(0), to: at(20)}

@@ -1,5 +1,8 @@
 package outages
 
+// This file generates the tables and the picture of docs/availability.md from the stored figures. Each list of
+// captions is one table.
+
 import (
 	"fmt"
 	"math"

@@ -22,6 +22,7 @@ func (r *reports) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
+// A leader that cannot connect to any follower warns once. No other fault of the links causes that warning.
 func TestOnlyALeaderThatCannotConnectSaysSo(t *testing.T) {
 	var impaired, others table
 	impaired.add("*/3/near/dropped", atLeader(outgoing(simhost.Drop)))

@@ -1,5 +1,7 @@
 package outages
 
+// This file reads and writes testdata/table.tsv, which has the figures and bounds of each row.
+
 import (
 	"fmt"
 	"maps"

@@ -1,5 +1,7 @@
 package outages
 
+// This file carries out one seed of a scenario: it starts a cluster, applies the fault, and measures.
+
 import (
 	"context"
 	"errors"

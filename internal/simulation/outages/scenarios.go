@@ -1,5 +1,7 @@
 package outages
 
+// This file lists the rows of the table of outages.
+
 import (
 	"fmt"
 	"slices"

@@ -1,5 +1,7 @@
 package outages
 
+// This file has the notation in which scenarios.go and loads.go list their rows.
+
 import (
 	"fmt"
 	"path"

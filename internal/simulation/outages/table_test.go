@@ -1,5 +1,8 @@
 package outages
 
+// This file runs the scenarios, and compares their figures with the stored bounds. bounds_test.go says when a sample
+// exceeds one.
+
 import (
 	"flag"
 	"fmt"
@@ -11,6 +14,7 @@ import (
 	"runtime"
 	"runtime/debug"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -30,16 +34,34 @@ var (
 	update    = flag.Bool("update", false, "save the figures of the rows that pass; no bound is raised")
 )
 
-const (
-	quickRows = `/3/near/leader-(killed|stopped|without-route)$|embedded/3/distant/leader-without-power|connections-forgotten`
-	mergeRows = quickRows + `|embedded/3/near/(leader|only|transfer|rolling)|kraftd/3/near/(dead-broker|(drop|refuse)-LA,LB)` +
-		`|embedded/5/near/leader-killed-favourite|embedded/5/distant/leader-stopped(-favourite-apart-from-rival)?$` +
-		`|unfit-leaders-drop|two-slow-disks|near/load-random|load-(mixed-deadlines-slow-disk|hung-disk)-apply` +
-		`|load-(1mbit-large-result|10mbit-dead-connection|costly-100ms-trips)-submit-at-follower` +
-		`|embedded/3/(near/100ms-flushes|distant/follower-connections-reset|near/name-server|near/proxies|near/unmounted)` +
-		`|embedded/5/near/slow-disks|kraftd/3/near/dynamic-leader-killed|keeps-one-follower|split-vote` +
-		`|embedded/3/near/load-beside-distant-import-apply-at-leader`
+// The rows of the quick and the merge level. Each entry is a regular expression for the names of some rows.
+var (
+	quickRows = anyOf(
+		`/3/near/leader-(killed|stopped|without-route)$`,
+		`embedded/3/distant/leader-without-power`,
+		`connections-forgotten`,
+	)
+	mergeRows = anyOf(quickRows,
+		// Faults of nodes.
+		`embedded/3/near/(leader|only|transfer|rolling|unmounted)`,
+		`kraftd/3/near/(dead-broker|dynamic-leader-killed)`,
+		// Elections.
+		`embedded/5/near/leader-killed-favourite`,
+		`embedded/5/distant/leader-stopped(-favourite-apart-from-rival)?$`,
+		`unfit-leaders-drop|keeps-one-follower|split-vote`,
+		// Links and names.
+		`kraftd/3/near/(drop|refuse)-LA,LB`,
+		`embedded/3/(distant/follower-connections-reset|near/name-server|near/proxies)`,
+		// Slow disks.
+		`two-slow-disks|embedded/3/near/100ms-flushes|embedded/5/near/slow-disks`,
+		// Loads.
+		`near/load-random|load-(mixed-deadlines-slow-disk|hung-disk)-apply`,
+		`load-(1mbit-large-result|10mbit-dead-connection|costly-100ms-trips)-submit-at-follower`,
+		`embedded/3/near/load-beside-distant-import-apply-at-leader`,
+	)
 )
+
+func anyOf(patterns ...string) string { return strings.Join(patterns, "|") }
 
 func TestMain(m *testing.M) {
 	runtime.GOMAXPROCS(1)           // a run has little parallel work
@@ -117,9 +139,12 @@ func checkLimits(t *testing.T, s Scenario, measures Measures, seed uint64) {
 	}
 }
 
-// In these graphs, the leader and one other voter can win elections, but not commit. With these seeds, which are one in
-// fifty, the other one deposes the leader, whose timer would then expire just as its successor resigns.
+// In these graphs, the leader and one other voter can win elections, but not commit. The cluster must still recover.
+// With these seeds, the other one has deposed the leader, whose timer would then expire just as its successor
+// resigns. A change of the simulation may give them other runs, so the rule itself is guarded in impl/core, by
+// TestLeaderWithoutAMajorityStandsLast.
 func TestUnfitLeadersDoNotWinInTurn(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
 	for seed, links := range map[uint64]string{
 		64:   "LC,AL,AC,CL,CB,DL,DC",
 		117:  "LC,LD,AL,AD,BL,BD,CD,DL,DC",
@@ -133,6 +158,7 @@ func TestUnfitLeadersDoNotWinInTurn(t *testing.T) {
 	}
 }
 
+// The stored table has exactly the rows of Scenarios, and no bound allows every call to fail.
 func TestEveryScenarioHasBounds(t *testing.T) {
 	var names []string
 	for _, s := range Scenarios() {

@@ -1,5 +1,7 @@
 package programs
 
+// This file performs the jobs of a Runner, in a process of their own.
+
 import (
 	"context"
 	crand "crypto/rand"

@@ -1,5 +1,7 @@
 package programs
 
+// This file chooses the embedded program and the state machine of a job.
+
 import (
 	"strings"
 

@@ -1,5 +1,7 @@
 package programs
 
+// This file builds a tracegen with a patched Go runtime, in which a seed always gives the same run.
+
 import (
 	"bytes"
 	"crypto/sha256"

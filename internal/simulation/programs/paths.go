@@ -1,5 +1,7 @@
 package programs
 
+// This file counts how often runs take the code paths that depend on sizes, so that a campaign can require each.
+
 import (
 	"slices"
 	"sync"

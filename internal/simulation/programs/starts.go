@@ -1,5 +1,7 @@
 package programs
 
+// This file runs and validates the trials of package starts.
+
 import (
 	"errors"
 	"fmt"

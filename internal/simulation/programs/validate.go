@@ -1,5 +1,7 @@
 package programs
 
+// This file applies the checks that need a whole run, such as the validation of its recordings.
+
 import (
 	"context"
 	"errors"

@@ -1,5 +1,7 @@
 package programs
 
+// This file runs the schedules of package volumes, and names what they must reach.
+
 import (
 	"errors"
 	"fmt"

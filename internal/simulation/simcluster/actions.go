@@ -1,5 +1,7 @@
 package simcluster
 
+// This file lists the random faults that every program gets, and draws their durations.
+
 import (
 	"slices"
 	"time"

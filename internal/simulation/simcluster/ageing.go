@@ -1,5 +1,7 @@
 package simcluster
 
+// This file has the random faults of old and overloaded machines, and the step that damages a file.
+
 import (
 	"bytes"
 	"fmt"

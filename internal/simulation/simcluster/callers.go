@@ -1,5 +1,7 @@
 package simcluster
 
+// This file records the small calls by which clients find out whether a program serves.
+
 import (
 	"errors"
 	"time"

@@ -1,5 +1,8 @@
 package simcluster
 
+// This file has a run of a whole program: the cluster of simulated computers, and what it needs of the program under
+// test.
+
 import (
 	"cmp"
 	"context"

@@ -1,5 +1,7 @@
 package simcluster
 
+// This file chooses where and when a run delays goroutines.
+
 import (
 	"math/rand/v2"
 	"strings"

@@ -1,5 +1,7 @@
 package simcluster
 
+// This file decides whether a node was allowed to exit. An exit without a documented reason fails the run.
+
 import (
 	"errors"
 	"reflect"

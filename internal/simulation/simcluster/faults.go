@@ -1,5 +1,8 @@
 package simcluster
 
+// This file defines each fault of a node once. Random runs, trials and the table of outages only choose its node and
+// its time.
+
 import (
 	"slices"
 	"time"

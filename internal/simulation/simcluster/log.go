@@ -1,5 +1,7 @@
 package simcluster
 
+// This file writes the log of a run, which merges the output of all processes in virtual time.
+
 import (
 	"bytes"
 	"fmt"

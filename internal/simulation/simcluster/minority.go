@@ -1,5 +1,7 @@
 package simcluster
 
+// This file checks that a fault which never ends does not stop the cluster, as long as only a minority has it.
+
 import (
 	"cmp"
 	"slices"

@@ -1,5 +1,8 @@
 package simcluster
 
+// This file has the sources of a run's choices. Each client and event has its own, so that leaving one out changes no
+// other.
+
 import (
 	"encoding/binary"
 	"math/rand/v2"

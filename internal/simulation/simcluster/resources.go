@@ -1,5 +1,7 @@
 package simcluster
 
+// This file fails a run in which a process keeps more than its bounds allow.
+
 import (
 	"errors"
 	"fmt"

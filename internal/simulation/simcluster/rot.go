@@ -1,5 +1,7 @@
 package simcluster
 
+// This file damages the files of a node in the ways that a disk or an operator can.
+
 import (
 	"bytes"
 	"fmt"

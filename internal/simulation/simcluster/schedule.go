@@ -1,5 +1,7 @@
 package simcluster
 
+// This file draws the events of a run from its seed, before it begins.
+
 import (
 	"cmp"
 	"fmt"

@@ -1,5 +1,7 @@
 package simcluster
 
+// This file draws the large values of a run, near the thresholds at which the programs change their behaviour.
+
 import (
 	"slices"
 	"time"

@@ -1,5 +1,7 @@
 package simcluster
 
+// This file has the timeouts of a quorum, which a run scales together.
+
 import "time"
 
 // Timeouts are those of a quorum. A program has its default for each that is 0.

@@ -1,5 +1,7 @@
 package simcluster
 
+// This file collects the warnings that the nodes log, so that a run can require or forbid them.
+
 import (
 	"bytes"
 	"regexp"

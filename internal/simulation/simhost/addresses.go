@@ -1,5 +1,7 @@
 package simhost
 
+// This file hands out the addresses of computers: always new ones, or reused ones as in a container network.
+
 import (
 	"net/netip"
 	"time"

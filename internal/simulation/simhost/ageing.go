@@ -1,5 +1,8 @@
 package simhost
 
+// This file has the errors by which a computer's faults reach its processes, such as a lack of space or of
+// descriptors.
+
 import (
 	"bytes"
 	"errors"

@@ -1,5 +1,7 @@
 package simhost
 
+// This file has a simulated computer, and the faults that it can have.
+
 import (
 	"maps"
 	"net/netip"

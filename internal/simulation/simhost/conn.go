@@ -1,5 +1,7 @@
 package simhost
 
+// This file simulates an open TCP connection, as a stream of packets that arrive after a delay.
+
 import (
 	"bytes"
 	"io"

@@ -1,5 +1,7 @@
 package simhost
 
+// This file delays chosen goroutines, so that a seed also explores their order.
+
 import (
 	"fmt"
 	"hash/fnv"
@@ -32,6 +34,7 @@ const (
 	leastRest  = 10 * time.Millisecond
 )
 
+// site is the state of one place at which goroutines may be delayed.
 type site struct {
 	longest    time.Duration // 0 if it was not picked
 	restsUntil time.Time

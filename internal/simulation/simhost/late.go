@@ -1,5 +1,7 @@
 package simhost
 
+// This file delays a single chosen packet, for tests that need one message to be overtaken.
+
 import (
 	"bytes"
 	"time"

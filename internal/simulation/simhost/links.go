@@ -1,5 +1,7 @@
 package simhost
 
+// This file has the filters and latencies of single links, which may differ in each direction.
+
 import (
 	"cmp"
 	"time"

@@ -1,5 +1,7 @@
 package simhost
 
+// This file simulates listening, dialing and accepting.
+
 import (
 	"context"
 	"net"
@@ -19,6 +21,7 @@ const (
 	firstEphemeral = 1 << 15
 )
 
+// listener is a bound port, with the connections that are not accepted yet.
 type listener struct {
 	owner     *Process
 	addr      netip.AddrPort

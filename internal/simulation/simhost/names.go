@@ -1,5 +1,7 @@
 package simhost
 
+// This file simulates the name server of each computer, whose answers may be outdated.
+
 import (
 	"context"
 	"net"

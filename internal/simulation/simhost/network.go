@@ -1,5 +1,7 @@
 package simhost
 
+// This file describes what lies between a computer and its peers.
+
 import "time"
 
 // Network describes what lies between a computer's processes and their peers. With the zero value, that is only a cable.

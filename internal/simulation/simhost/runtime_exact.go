@@ -7,6 +7,7 @@ import "runtime"
 // Exact reports whether this program has the edited runtime of package programs.
 const Exact = true
 
+// owner marks the goroutines and timers of a process.
 type owner = runtime.Owner
 
 func newOwner(clockError *int64, reached func(pc uintptr)) *owner {

@@ -1,5 +1,7 @@
 package simhost
 
+// This file counts what a process holds and does, so that a run can detect leaks and busy loops.
+
 import "slices"
 
 // Usage is what a process holds.

@@ -1,5 +1,7 @@
 package simhost
 
+// This file blocks a goroutine in a socket operation, in virtual time.
+
 import "time"
 
 // waiter blocks one goroutine in an operation of a socket. Except for setDeadline, its methods need the world's lock.

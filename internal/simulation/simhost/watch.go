@@ -1,5 +1,7 @@
 package simhost
 
+// This file lets a test see the writes of a process, and close a connection after one.
+
 import (
 	"context"
 	"net"
@@ -18,6 +20,7 @@ func (p *Process) BeforeSend(f func([]byte) (staysOpen bool)) {
 	}
 }
 
+// watchedConn calls the function of BeforeSend for each write.
 type watchedConn struct {
 	net.Conn
 	beforeWrite func([]byte) (staysOpen bool)

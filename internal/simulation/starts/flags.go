@@ -1,5 +1,7 @@
 package starts
 
+// This file starts kraftd from flags alone, and with odd values of each flag.
+
 import (
 	"fmt"
 	"strings"

@@ -1,5 +1,7 @@
 package starts
 
+// This file begins to record a quorum that is already running.
+
 import (
 	"bufio"
 	"context"

@@ -41,6 +41,7 @@ type Replacement struct {
 	steady bool
 }
 
+// replacementScript is a named script for a Replacement.
 type replacementScript struct {
 	name string
 	run  func(*Replacement)

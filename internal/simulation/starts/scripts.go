@@ -1,5 +1,7 @@
 package starts
 
+// This file lists the scripted trials, and has the clusters with which they begin.
+
 import (
 	"path"
 	"slices"

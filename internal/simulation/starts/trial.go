@@ -1,5 +1,7 @@
 package starts
 
+// This file has one trial, which runs in a simulated world of its own.
+
 import (
 	"bytes"
 	"fmt"

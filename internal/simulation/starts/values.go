@@ -1,5 +1,7 @@
 package starts
 
+// This file checks the provisional client protocol, which replicates plain values.
+
 import (
 	"bufio"
 	"context"

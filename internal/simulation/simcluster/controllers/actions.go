@@ -1,5 +1,7 @@
 package controllers
 
+// This file has the faults and operator's steps that only kraftd gets, such as upgrades.
+
 import (
 	"cmp"
 	"context"

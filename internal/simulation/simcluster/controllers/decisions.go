@@ -1,5 +1,8 @@
 package controllers
 
+// This file keeps the requests, their responses and the committed log, by which package decisions judges the
+// controller after the run.
+
 import (
 	"bytes"
 	"errors"
@@ -25,6 +28,7 @@ type decisions struct {
 	ended bool
 }
 
+// position identifies a batch of the log.
 type position struct {
 	base  int64
 	epoch int32

@@ -1,5 +1,7 @@
 package controllers
 
+// This file checks that a deposed leader forgets a write that it could not commit.
+
 import (
 	"fmt"
 

@@ -1,5 +1,7 @@
 package controllers
 
+// This file configures, formats and starts kraftd on simulated computers.
+
 import (
 	"bytes"
 	"context"
@@ -145,6 +147,7 @@ func run(cmd *cobra.Command, p *simhost.Process, stdout, stderr io.Writer, flags
 	return fmt.Errorf("exit code %d: %w", code, err)
 }
 
+// writerFunc is an io.Writer that passes each write to a function.
 type writerFunc func(line []byte)
 
 func (w writerFunc) Write(line []byte) (int, error) {

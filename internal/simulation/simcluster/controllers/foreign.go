@@ -1,5 +1,7 @@
 package controllers
 
+// This file checks that a voter refuses the requests of another cluster.
+
 import (
 	"errors"
 

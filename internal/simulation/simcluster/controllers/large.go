@@ -1,5 +1,7 @@
 package controllers
 
+// This file sends requests whose sizes lie near the limits of a run.
+
 import (
 	"fmt"
 	"strings"

@@ -1,5 +1,7 @@
 package controllers
 
+// This file checks that a broker keeps its session while a minority of the controllers has a lasting fault.
+
 import (
 	"cmp"
 	"errors"

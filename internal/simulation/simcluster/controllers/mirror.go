@@ -1,5 +1,7 @@
 package controllers
 
+// This file follows the committed metadata with an observer, so that the scripted brokers know what real ones would.
+
 import (
 	"bytes"
 	"context"

@@ -1,5 +1,7 @@
 package controllers
 
+// This file makes the mistakes that the manual forbids, with a copy of a voter, and requires kraftd to refuse each.
+
 import (
 	"cmp"
 	"context"

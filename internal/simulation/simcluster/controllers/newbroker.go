@@ -1,5 +1,7 @@
 package controllers
 
+// This file sends the fetches of brokers that know too little or too much about the quorum.
+
 import (
 	"errors"
 	"fmt"

@@ -1,5 +1,7 @@
 package controllers
 
+// This file reads and checks a leader's description of its quorum.
+
 import (
 	"errors"
 	"fmt"
@@ -15,6 +17,7 @@ import (
 	"github.com/quorate/quorate/internal/simulation/simcluster"
 )
 
+// replicaState is what a leader reports about one voter or observer.
 type replicaState = kmsg.DescribeQuorumResponseTopicPartitionReplicaState
 
 // quorum is a leader's description of its quorum.

@@ -1,5 +1,7 @@
 package controllers
 
+// This file follows the manual's steps for a backup and a recovery, and requires that no acknowledged write is lost.
+
 import (
 	"errors"
 	"fmt"

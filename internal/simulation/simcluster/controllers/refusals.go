@@ -1,5 +1,7 @@
 package controllers
 
+// This file checks requests that a controller must refuse: reads at an isolated node, and bad settings.
+
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 

@@ -1,5 +1,8 @@
 package controllers
 
+// This file uses settings of the metadata as registers, so that the clients' history can be checked for
+// linearizability.
+
 import (
 	"fmt"
 	"strconv"

@@ -1,5 +1,7 @@
 package controllers
 
+// This file has the requests by which the steps of a run ask the controllers and their metrics.
+
 import (
 	"bufio"
 	"context"

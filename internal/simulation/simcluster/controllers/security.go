@@ -1,5 +1,7 @@
 package controllers
 
+// This file draws the encryption, logins and access rules of a run.
+
 import (
 	"fmt"
 

@@ -1,5 +1,7 @@
 package controllers
 
+// This file checks the rules for the sessions of brokers, once the faults have ended.
+
 import (
 	"fmt"
 	"maps"

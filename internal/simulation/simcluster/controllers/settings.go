@@ -1,5 +1,7 @@
 package controllers
 
+// This file builds the configuration files of kraftd.
+
 import (
 	"fmt"
 	"maps"

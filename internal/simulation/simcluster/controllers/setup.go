@@ -1,5 +1,7 @@
 package controllers
 
+// This file chooses one of the documented ways to create a quorum, and configures each node for it.
+
 import (
 	"maps"
 	"strings"

@@ -1,5 +1,7 @@
 package embedded
 
+// This file has the faults and operator's steps that only embedded nodes get.
+
 import (
 	"context"
 	"errors"

@@ -1,5 +1,7 @@
 package embedded
 
+// This file describes the calls that a client can make at a node, so that schedules can choose among its methods.
+
 import (
 	"bytes"
 	"context"

@@ -1,5 +1,8 @@
 package embedded
 
+// This file checks that each call respects its context: it returns by the deadline, and does not use the context
+// afterwards.
+
 import (
 	"context"
 	"fmt"

@@ -47,6 +47,7 @@ type contract struct {
 // view is a result of Snapshot.
 type view struct{ isCalled bool }
 
+// keptCommand is the memory of a command with its checksum, which shows a later change of it.
 type keptCommand struct {
 	bytes []byte
 	sum   uint32

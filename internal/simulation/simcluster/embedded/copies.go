@@ -1,5 +1,8 @@
 package embedded
 
+// This file starts a copy of a running node, as a cloned disk would. Package simcluster then checks how the cluster
+// treats the copy.
+
 import (
 	"context"
 	"errors"

@@ -1,5 +1,7 @@
 package embedded
 
+// This file opens and runs embedded nodes on simulated computers.
+
 import (
 	"cmp"
 	"context"

@@ -1,5 +1,7 @@
 package embedded
 
+// This file returns what the clients have seen, for the check of linearizability.
+
 import "time"
 
 // Call is a command or a query as its client saw it.

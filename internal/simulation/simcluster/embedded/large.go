@@ -1,5 +1,7 @@
 package embedded
 
+// This file sends commands whose sizes lie near the limits of a run.
+
 import (
 	"slices"
 

@@ -1,5 +1,7 @@
 package embedded
 
+// This file times the commits at the leader.
+
 import (
 	"time"
 

@@ -1,5 +1,8 @@
 package embedded
 
+// This file records each operation of the clients over all its attempts, to compare their answers with what the
+// machines executed.
+
 import (
 	"bytes"
 	"cmp"
@@ -46,6 +49,7 @@ func (o *operation) op() Op { return Op{Query: !o.Method.Writes(), Input: o.Inpu
 // numbered returns the input as a node gets it.
 func (o *operation) numbered() []byte { return withNumber(int64(o.id), o.Input) }
 
+// answer is a result that a client has got, and when.
 type answer struct {
 	result []byte
 	at     time.Duration

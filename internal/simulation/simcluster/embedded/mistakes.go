@@ -1,5 +1,7 @@
 package embedded
 
+// This file opens a copy of a node in the ways that the manual forbids, and checks the outcome.
+
 import (
 	"context"
 	"errors"

@@ -1,5 +1,8 @@
 package embedded
 
+// This file makes calls of several kinds at one node, in situations that test the promises about their order and
+// results.
+
 import (
 	"github.com/quorate/quorate/internal/simulation/simcluster"
 )

@@ -1,5 +1,7 @@
 package embedded
 
+// This file takes backups and restores clusters from them, and requires that no observed command is lost.
+
 import (
 	"context"
 	"errors"

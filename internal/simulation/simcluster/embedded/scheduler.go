@@ -1,5 +1,7 @@
 package embedded
 
+// This file checks commands that are valid only in one epoch, as a scheduler that runs at the leader submits them.
+
 import (
 	"github.com/quorate/quorate/internal/simulation/simcluster"
 )

@@ -1,5 +1,7 @@
 package embedded
 
+// This file checks that all replicas have the same state at the same position of the log.
+
 import (
 	"bytes"
 	"fmt"

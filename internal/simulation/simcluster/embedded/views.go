@@ -19,6 +19,7 @@ type heldViews struct {
 	all map[*heldView]bool
 }
 
+// heldView is a view of a machine whose state is written once, and then kept.
 type heldView struct {
 	write func(io.Writer) error
 	once  sync.Once

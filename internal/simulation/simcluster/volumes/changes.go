@@ -1,5 +1,8 @@
 package volumes
 
+// This file changes what is mounted at a node's directory: nothing, an older copy, or the volume of another node or
+// cluster.
+
 import (
 	"path"
 	"slices"

@@ -1,5 +1,7 @@
 package volumes
 
+// This file runs kraftd in the schedules of this package.
+
 import (
 	"bytes"
 	"slices"

@@ -1,5 +1,8 @@
 package volumes
 
+// This file lists the documented cases in which a changed volume may cost writes or the quorum. Any other loss fails
+// the run.
+
 import "github.com/quorate/quorate/impl/config"
 
 // limit is a documented reason for which a run may lose writes or its quorum.

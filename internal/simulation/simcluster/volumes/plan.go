@@ -1,5 +1,7 @@
 package volumes
 
+// This file draws the plan of a run: how its nodes are set up, and what happens to their volumes.
+
 import (
 	"cmp"
 	"fmt"

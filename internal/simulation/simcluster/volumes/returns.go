@@ -1,5 +1,7 @@
 package volumes
 
+// This file has the situations in which a node comes to its cluster with less or more than the others have.
+
 import (
 	"fmt"
 	"slices"

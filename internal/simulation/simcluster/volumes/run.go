@@ -1,5 +1,7 @@
 package volumes
 
+// This file carries out one plan on a simulated cluster.
+
 import (
 	"errors"
 	"fmt"
@@ -50,6 +52,7 @@ type operated interface {
 	replaceDisk(*simcluster.Node)
 }
 
+// run is one seed in progress.
 type run struct {
 	*simcluster.Cluster
 	plan     plan

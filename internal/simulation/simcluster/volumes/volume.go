@@ -1,5 +1,7 @@
 package volumes
 
+// This file tracks which writes each volume holds, wherever it is mounted.
+
 import (
 	"fmt"
 	"path"
