@@ -1,5 +1,7 @@
 package traces
 
+// This file converts the traces of a rejected run to a recording, which can be shrunk further.
+
 import (
 	"cmp"
 	"context"

@@ -1,5 +1,7 @@
 package traces
 
+// This file compares each event of a trace with the commits of all nodes so far.
+
 import (
 	"fmt"
 

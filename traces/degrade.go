@@ -1,5 +1,7 @@
 package traces
 
+// This file removes information from a run, to test what the validator can still decide.
+
 import (
 	"errors"
 	"fmt"

@@ -1,5 +1,7 @@
 package traces
 
+// This file draws the causal past of a rejected event.
+
 import (
 	"cmp"
 	"fmt"

@@ -1,5 +1,7 @@
 package traces
 
+// This file reports which nodes share a key, since only their digests can be compared.
+
 import (
 	"fmt"
 	"slices"

@@ -1,5 +1,7 @@
 package traces
 
+// This file decodes a long file while its earlier events are validated.
+
 import (
 	"os"
 	"runtime"

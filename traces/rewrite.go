@@ -1,5 +1,7 @@
 package traces
 
+// This file copies a recording while its entries are edited.
+
 import (
 	"bufio"
 	"cmp"

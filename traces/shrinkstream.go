@@ -1,5 +1,7 @@
 package traces
 
+// This file reduces a rejected recording to a short excerpt.
+
 import (
 	"context"
 	"errors"
@@ -49,6 +51,7 @@ func (s Stream) Shrink(dir string, opt Options, reason func(Stream) (string, err
 	return &r.Shrunk, err
 }
 
+// reducer holds the smallest rejected excerpt so far.
 type reducer struct {
 	Shrunk
 	opt    Options

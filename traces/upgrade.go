@@ -1,5 +1,7 @@
 package traces
 
+// This file finds out whether traces contain an upgrade of kraft.version.
+
 import (
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces/event"

@@ -2,6 +2,8 @@
 
 package main
 
+// This file has a scripted broker, which registers and sends heartbeats as Kafka's does.
+
 import (
 	"context"
 	"crypto/rand"

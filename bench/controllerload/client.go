@@ -2,6 +2,8 @@
 
 package main
 
+// This file sends requests to the active controller.
+
 import (
 	"context"
 	"encoding/binary"

@@ -2,6 +2,8 @@
 
 package main
 
+// This file formats and starts a quorum with its scripted brokers.
+
 import (
 	"cmp"
 	"context"

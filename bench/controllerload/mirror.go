@@ -2,6 +2,8 @@
 
 package main
 
+// This file fetches the metadata log as a broker does.
+
 import (
 	"bytes"
 	"context"

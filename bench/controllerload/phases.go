@@ -2,6 +2,8 @@
 
 package main
 
+// This file has the loads that are measured.
+
 import (
 	"context"
 	"fmt"

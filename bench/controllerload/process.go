@@ -2,6 +2,8 @@
 
 package main
 
+// This file starts the process of a controller.
+
 import (
 	"fmt"
 	"os"

@@ -1,5 +1,7 @@
 package main
 
+// This file has the least work that a log on three disks needs, as a baseline for the real systems.
+
 import (
 	"bufio"
 	"context"

@@ -1,5 +1,7 @@
 package main
 
+// This file measures each system under each workload, and prints the tables.
+
 import (
 	"errors"
 	"fmt"

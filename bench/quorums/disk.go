@@ -1,5 +1,7 @@
 package main
 
+// This file has the log file of the baseline and of the etcd/raft node.
+
 import (
 	"os"
 	"path/filepath"

@@ -1,5 +1,7 @@
 package main
 
+// This file carries the messages of the etcd/raft node.
+
 import (
 	"bufio"
 	"encoding/binary"

@@ -1,5 +1,7 @@
 package main
 
+// This file stores the log of the etcd/raft node.
+
 import (
 	"encoding/binary"
 	"errors"

@@ -1,5 +1,7 @@
 package main
 
+// This file measures the time without a commit after each fault.
+
 import (
 	"context"
 	"encoding/json"

@@ -1,5 +1,7 @@
 package main
 
+// This file runs a node on hashicorp/raft.
+
 import (
 	"context"
 	"io"

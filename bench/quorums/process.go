@@ -1,5 +1,7 @@
 package main
 
+// This file is the child process that runs one node.
+
 import (
 	"encoding/json"
 	"errors"

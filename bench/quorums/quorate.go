@@ -1,5 +1,7 @@
 package main
 
+// This file runs a Quorate node.
+
 import (
 	"context"
 	"time"

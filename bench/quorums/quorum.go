@@ -1,5 +1,7 @@
 package main
 
+// This file starts and commands the child processes of one quorum.
+
 import (
 	"cmp"
 	"encoding/json"

@@ -1,5 +1,7 @@
 package main
 
+// This file prints the medians of the measurements.
+
 import (
 	"fmt"
 	"io"

@@ -1,5 +1,7 @@
 package main
 
+// This file measures how many mechanical mutations the runs of make check-impl catch.
+
 import (
 	"cmp"
 	"fmt"

@@ -1,5 +1,7 @@
 package main
 
+// This file combines the coverage of all steps.
+
 import (
 	"bytes"
 	"cmp"

@@ -1,5 +1,7 @@
 package main
 
+// This file lists the mechanical mutations of a file.
+
 import (
 	"cmp"
 	"fmt"

@@ -1,5 +1,7 @@
 package main
 
+// This file reads Go's coverage profiles.
+
 import (
 	"fmt"
 	"os"

@@ -1,5 +1,7 @@
 package main
 
+// This file divides the steps of make check-impl into runs that can fail by themselves.
+
 import (
 	"context"
 	"errors"

@@ -1,5 +1,7 @@
 package main
 
+// This file keeps the build with counters, and the last result of each step.
+
 import (
 	"crypto/sha256"
 	"encoding/json"

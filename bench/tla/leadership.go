@@ -1,5 +1,7 @@
 package main
 
+// This file writes TLC's configuration for a model of partition leadership.
+
 import (
 	"fmt"
 	"reflect"

@@ -1,5 +1,7 @@
 package main
 
+// This file stores TLC's results, so that a test can compare them without TLC.
+
 import (
 	"crypto/sha256"
 	"encoding/json"

@@ -1,5 +1,7 @@
 package ask
 
+// This file finds the shortest behaviour that one variant has and another lacks.
+
 import (
 	"cmp"
 	"errors"

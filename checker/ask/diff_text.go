@@ -1,5 +1,7 @@
 package ask
 
+// This file writes a comparison as text.
+
 import (
 	"fmt"
 	"io"

@@ -1,5 +1,7 @@
 package ask
 
+// This file searches for behaviours in which several events occur.
+
 import (
 	"math/bits"
 

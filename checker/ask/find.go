@@ -1,5 +1,7 @@
 package ask
 
+// This file finds a shortest behaviour that matches a query.
+
 import (
 	"fmt"
 

@@ -1,5 +1,7 @@
 package ask
 
+// This file builds the state graph of a small model.
+
 import (
 	"encoding/json"
 	"errors"

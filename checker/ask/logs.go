@@ -1,5 +1,7 @@
 package ask
 
+// This file validates JSON logs against a model.
+
 import (
 	"context"
 	"errors"
@@ -13,6 +15,7 @@ import (
 	"github.com/quorate/quorate/checker/internal/value"
 )
 
+// hasLogSubject is a specification that validates logs itself.
 type hasLogSubject interface{ LogSubject() conform.Subject }
 
 // ValidateLogs validates JSON lines against a model returned by [Erase]. It implements the replay command; other

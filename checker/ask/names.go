@@ -1,5 +1,7 @@
 package ask
 
+// This file lists the names that a query may use.
+
 import (
 	"fmt"
 	"maps"

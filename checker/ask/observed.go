@@ -1,5 +1,7 @@
 package ask
 
+// This file reduces the states and steps of a variant to the fields that a comparison observes.
+
 import (
 	"fmt"
 	"maps"
@@ -129,6 +131,7 @@ func (o *observedSide) pathTo(id int32) []uint32 {
 	return nil
 }
 
+// observedSide is one of the two variants of a comparison.
 type observedSide struct {
 	*explore.Erased
 	valid  *explore.Validator

@@ -1,5 +1,7 @@
 package ask
 
+// This file embeds a state of any type in the state of a comparison or a query.
+
 import (
 	"fmt"
 

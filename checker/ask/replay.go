@@ -1,5 +1,7 @@
 package ask
 
+// This file decides whether a trace of another checker is a behaviour of a model.
+
 import (
 	"cmp"
 	"context"
@@ -99,6 +101,7 @@ func replayTrace(ctx context.Context, spec *explore.Erased, f *report.ITF, limit
 	return r.run()
 }
 
+// replay is one such search in progress.
 type replay struct {
 	ctx       context.Context
 	spec      *explore.Erased
@@ -112,6 +115,7 @@ type replay struct {
 	layers    [][]replayNode  // layers[i] holds the specification's states that match recorded state i
 }
 
+// replayNode is a state that fits the trace so far, with the ways to it.
 type replayNode struct {
 	state   explore.State
 	fp      uint64

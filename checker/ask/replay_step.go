@@ -1,5 +1,7 @@
 package ask
 
+// This file resolves the label of a trace's step to an action and a process.
+
 import (
 	"slices"
 	"strings"

@@ -1,5 +1,7 @@
 package ask
 
+// This file compiles a query, and evaluates its predicates in a state.
+
 import (
 	"cmp"
 	"errors"

@@ -1,5 +1,7 @@
 package ask
 
+// This file follows a chosen path through a model, for the command explore.
+
 import (
 	"errors"
 	"fmt"

@@ -1,5 +1,7 @@
 package ask
 
+// This file explains which guards disable an action.
+
 import (
 	"cmp"
 	"fmt"

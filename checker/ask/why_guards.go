@@ -1,5 +1,7 @@
 package ask
 
+// This file lists the guards that refuse each instance of an action.
+
 import (
 	"maps"
 	"slices"

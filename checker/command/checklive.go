@@ -1,5 +1,7 @@
 package command
 
+// This file adds the liveness of a model to its check.
+
 import (
 	"errors"
 	"fmt"

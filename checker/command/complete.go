@@ -1,5 +1,7 @@
 package command
 
+// This file completes flags and arguments in the shell.
+
 import (
 	"slices"
 

@@ -1,5 +1,7 @@
 package command
 
+// This file runs a command under MPI.
+
 import (
 	"bytes"
 	"crypto/sha256"

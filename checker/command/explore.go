@@ -1,5 +1,7 @@
 package command
 
+// This file has the flags of check that choose another search.
+
 import (
 	"fmt"
 

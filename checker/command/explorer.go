@@ -1,5 +1,7 @@
 package command
 
+// This file serves the pages of the command explore.
+
 import (
 	"bytes"
 	"context"

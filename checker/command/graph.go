@@ -1,5 +1,7 @@
 package command
 
+// This file has the command graph.
+
 import (
 	"encoding/json"
 	"errors"

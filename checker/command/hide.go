@@ -1,5 +1,7 @@
 package command
 
+// This file omits variables from a printed behaviour.
+
 import (
 	"fmt"
 	"io"

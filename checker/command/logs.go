@@ -1,5 +1,7 @@
 package command
 
+// This file opens and validates the JSON logs of the command replay.
+
 import (
 	"fmt"
 	"io"

@@ -1,5 +1,7 @@
 package command
 
+// This file reads models from a TOML file.
+
 import (
 	"bytes"
 	"cmp"

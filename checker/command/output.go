@@ -1,5 +1,7 @@
 package command
 
+// This file writes a command's results in the format that its flags select.
+
 import (
 	"bytes"
 	"encoding/json"

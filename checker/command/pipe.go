@@ -1,5 +1,7 @@
 package command
 
+// This file ends a run quietly when the reader of its output exits.
+
 import (
 	"context"
 	"errors"

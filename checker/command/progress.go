@@ -1,5 +1,7 @@
 package command
 
+// This file decides when and how a search reports its progress.
+
 import (
 	"io"
 	"os"

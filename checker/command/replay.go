@@ -1,5 +1,7 @@
 package command
 
+// This file has the command replay.
+
 import (
 	"bytes"
 	"errors"

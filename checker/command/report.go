@@ -1,5 +1,7 @@
 package command
 
+// This file writes the report of a command that checks several models.
+
 import (
 	"cmp"
 	"encoding/json"

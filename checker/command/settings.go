@@ -1,5 +1,7 @@
 package command
 
+// This file parses the constants that -set changes.
+
 import (
 	"fmt"
 	"slices"

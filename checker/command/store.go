@@ -1,5 +1,7 @@
 package command
 
+// This file has the flags that say where a search keeps its states.
+
 import (
 	"fmt"
 	"math/bits"

@@ -1,5 +1,7 @@
 package command
 
+// This file writes null for the figures that a search by sets does not know.
+
 import "github.com/quorate/quorate/checker/report"
 
 // unknownFigures turns the figures that a search by sets does not know into null. It must be embedded at a smaller depth than
@@ -12,12 +14,14 @@ type unknownFigures struct {
 	Bounds    []uncountedBound  `json:"bounds"`
 }
 
+// uncountedAction is an action of which only its occurrence is known.
 type uncountedAction struct {
 	report.ActionCount
 	Fired  *uint64 `json:"fired"`
 	Occurs bool    `json:"occurs"`
 }
 
+// uncountedBound is a bound of which only its occurrence is known.
 type uncountedBound struct {
 	report.BoundCount
 	States *uint64 `json:"states"`

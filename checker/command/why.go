@@ -1,5 +1,7 @@
 package command
 
+// This file has the command why.
+
 import (
 	"fmt"
 	"io"

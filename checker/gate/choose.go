@@ -1,5 +1,7 @@
 package gate
 
+// This file finds the models of modules by name.
+
 import (
 	"cmp"
 	"errors"

@@ -1,5 +1,7 @@
 package gate
 
+// This file decides the liveness of a small model a second time, with independent code.
+
 import (
 	"fmt"
 	"maps"
@@ -40,6 +42,7 @@ type claim struct {
 	*contract.LivenessProperty
 }
 
+// stateSet holds states of a graph by their numbers.
 type stateSet map[int]bool
 
 func (c claim) has(s int, atoms contract.Atoms) bool { return c.States[s].Atoms&atoms == atoms }

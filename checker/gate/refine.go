@@ -1,5 +1,7 @@
 package gate
 
+// This file checks that a module refines its proof, and looks for harm where it does not.
+
 import (
 	"cmp"
 	"fmt"

@@ -1,5 +1,7 @@
 package gate
 
+// This file checks random models that combine all features of a module.
+
 import (
 	"cmp"
 	"errors"

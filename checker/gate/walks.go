@@ -1,5 +1,7 @@
 package gate
 
+// This file takes the long random walks of a module.
+
 import (
 	"cmp"
 	"fmt"

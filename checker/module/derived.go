@@ -1,5 +1,7 @@
 package module
 
+// This file defines a model as another one with some constants changed.
+
 import (
 	"fmt"
 	"strings"

@@ -1,5 +1,7 @@
 package module
 
+// This file names the guards of a module, so that a check can drop one.
+
 // Guard numbers the guards of a module; 0 is none.
 type Guard uint8
 

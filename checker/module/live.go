@@ -1,5 +1,7 @@
 package module
 
+// This file has the models whose liveness is checked.
+
 import (
 	"fmt"
 

@@ -1,5 +1,7 @@
 package module
 
+// This file describes the random models of a module.
+
 import "slices"
 
 // Swarm describes random models that combine all features of a module, at sizes that no exhaustive search reaches.

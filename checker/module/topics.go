@@ -1,5 +1,7 @@
 package module
 
+// This file selects the models and mutations of a module by topic.
+
 import "slices"
 
 // Topics returns the [Model.Topic] of the module's models, each once, except for the module's own name.

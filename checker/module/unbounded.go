@@ -1,5 +1,7 @@
 package module
 
+// This file describes the checks that need no bounds: refinement and long walks.
+
 import (
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/contract"

@@ -1,5 +1,7 @@
 package report
 
+// This file writes the short report, with one line for each step.
+
 import "strings"
 
 // Legend ends the heading of a counterexample with the explanation of step and field names.

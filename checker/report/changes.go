@@ -1,5 +1,7 @@
 package report
 
+// This file lists the fields that differ between two states.
+
 import (
 	"slices"
 	"strings"

@@ -1,5 +1,7 @@
 package report
 
+// This file has the writers for aligned tables, and for a choice of text or JSON.
+
 import (
 	"bytes"
 	"encoding/json"

@@ -1,5 +1,7 @@
 package report
 
+// This file has the report of -coverage.
+
 import (
 	"fmt"
 	"slices"

@@ -1,5 +1,7 @@
 package report
 
+// This file draws a behaviour as a sequence diagram.
+
 import (
 	"cmp"
 	"embed"

@@ -1,5 +1,7 @@
 package report
 
+// This file computes the positions of everything in a sequence diagram.
+
 import (
 	"cmp"
 	"fmt"
@@ -64,6 +66,7 @@ type drawing struct {
 	Notation      string
 }
 
+// drawnLine is the lifeline of a process.
 type drawnLine struct {
 	Name      string
 	X, Y1, Y2 int
@@ -81,6 +84,7 @@ type drawnStep struct {
 	End          bool   // marks the repetition of the last state
 }
 
+// DrawnCard is the box of one step.
 type DrawnCard struct {
 	X, Y, Width, Height int
 	Title               []drawnText
@@ -97,6 +101,7 @@ type drawnText struct {
 
 type drawnRun struct{ Class, Text string }
 
+// drawnArrow is the arrow of one message.
 type drawnArrow struct {
 	Path   string
 	Tone   string // the style of the line and its label: "", "lost", "copy" or "waiting"
@@ -127,6 +132,7 @@ type drawnState struct {
 	Fields []drawnField `json:"fields"`
 }
 
+// drawnField is a field of a state, as the page shows it.
 type drawnField struct {
 	Part    string `json:"part"`
 	Name    string `json:"name"`

@@ -1,5 +1,7 @@
 package report
 
+// This file routes the arrows of a sequence diagram, so that they do not overlap.
+
 import (
 	"fmt"
 	"slices"

@@ -1,5 +1,7 @@
 package report
 
+// This file reports what a verdict does not cover.
+
 import (
 	"fmt"
 	"strings"

@@ -1,5 +1,7 @@
 package report
 
+// This file has the values of a trace from another checker.
+
 import (
 	"encoding/json"
 	"fmt"
@@ -11,6 +13,7 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 )
 
+// itfKind is the type of such a value.
 type itfKind uint8
 
 const (

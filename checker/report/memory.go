@@ -1,5 +1,7 @@
 package report
 
+// This file reports the memory of a search.
+
 import (
 	"fmt"
 	"strings"

@@ -1,5 +1,7 @@
 package report
 
+// This file suggests the nearest known name for a misspelt one.
+
 import (
 	"cmp"
 	"fmt"

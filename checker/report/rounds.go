@@ -1,5 +1,7 @@
 package report
 
+// This file reports a search by rounds.
+
 import "strings"
 
 // Refused is the value of Result.LimitedBy if the method of rounds does not apply. Such a run has neither passed nor failed.

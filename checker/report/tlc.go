@@ -1,5 +1,7 @@
 package report
 
+// This file reads a counterexample of TLC.
+
 import (
 	"encoding/json"
 	"errors"

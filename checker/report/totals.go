@@ -1,5 +1,7 @@
 package report
 
+// This file sums a table of results.
+
 import (
 	"fmt"
 	"io"

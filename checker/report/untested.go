@@ -1,5 +1,7 @@
 package report
 
+// This file marks the properties that hold only because their subject never happens.
+
 import (
 	"slices"
 	"strings"

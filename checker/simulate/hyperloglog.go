@@ -1,5 +1,7 @@
 package simulate
 
+// This file estimates how many distinct states a simulation has visited.
+
 import (
 	"encoding/binary"
 	"math"

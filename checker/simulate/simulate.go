@@ -1,5 +1,7 @@
 package simulate
 
+// This file takes random walks through a model.
+
 import (
 	"cmp"
 	"context"

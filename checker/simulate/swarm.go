@@ -1,5 +1,7 @@
 package simulate
 
+// This file runs many small randomized searches instead of single walks.
+
 import (
 	"cmp"
 	"math/bits"

@@ -1,5 +1,7 @@
 package simulate
 
+// This file writes the result of a simulation as text.
+
 import (
 	"fmt"
 	"io"

@@ -1,5 +1,7 @@
 package main
 
+// This file injects faults into a run of real processes.
+
 import (
 	"cmp"
 	"context"

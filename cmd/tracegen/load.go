@@ -1,5 +1,7 @@
 package main
 
+// This file has the clients of a run of real processes.
+
 import (
 	"context"
 	"errors"

@@ -1,5 +1,7 @@
 package main
 
+// This file puts a proxy between each pair of real nodes, at which faults are injected.
+
 import (
 	"math/rand/v2"
 	"slices"

@@ -1,5 +1,7 @@
 package main
 
+// This file starts, kills and restarts the processes of a real run.
+
 import (
 	"bytes"
 	"crypto/rand"

@@ -1,5 +1,7 @@
 package main
 
+// This file reports a failed simulation of a program, and reduces it.
+
 import (
 	"fmt"
 	"io"

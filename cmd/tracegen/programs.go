@@ -1,5 +1,7 @@
 package main
 
+// This file simulates whole programs, for sim -programs.
+
 import (
 	"bytes"
 	"cmp"

@@ -1,5 +1,7 @@
 package main
 
+// This file has the command run, which records real processes under load and faults.
+
 import (
 	"context"
 	"errors"

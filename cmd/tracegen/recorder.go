@@ -1,5 +1,7 @@
 package main
 
+// This file writes the files of a simulated run of the core.
+
 import (
 	"encoding/json"
 	"errors"

@@ -1,5 +1,7 @@
 package main
 
+// This file reduces a failing run of the core's simulator.
+
 import (
 	"errors"
 	"fmt"

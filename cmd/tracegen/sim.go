@@ -1,5 +1,7 @@
 package main
 
+// This file has the command sim.
+
 import (
 	"errors"
 	"fmt"

@@ -70,6 +70,7 @@ func Shell(words []string) string {
 	return strings.Join(quoted, " ")
 }
 
+// plan is the content of a plan's file.
 type plan struct {
 	Sim []struct {
 		Seeds  string
@@ -137,6 +138,7 @@ func parse(file string) (*plan, error) {
 	return p, nil
 }
 
+// splitter divides a plan into jobs.
 type splitter struct {
 	ctx     context.Context
 	quorate Program

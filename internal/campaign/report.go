@@ -1,5 +1,7 @@
 package campaign
 
+// This file merges the results of a campaign's jobs.
+
 import (
 	"fmt"
 	"io"

@@ -1,5 +1,7 @@
 package campaign
 
+// This file has the file that each job writes.
+
 import (
 	"cmp"
 	"crypto/sha256"

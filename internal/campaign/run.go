@@ -1,5 +1,7 @@
 package campaign
 
+// This file runs jobs, and skips those that are finished.
+
 import (
 	"bytes"
 	"cmp"

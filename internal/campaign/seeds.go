@@ -1,5 +1,7 @@
 package campaign
 
+// This file parses ranges of seeds.
+
 import (
 	"fmt"
 	"iter"

@@ -1,5 +1,7 @@
 package campaign
 
+// This file finds the jobs that a scheduler has assigned to this process.
+
 import (
 	"fmt"
 	"strconv"

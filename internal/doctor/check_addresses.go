@@ -1,5 +1,7 @@
 package doctor
 
+// This file checks that no two brokers advertise the same address.
+
 import (
 	"fmt"
 	"maps"

@@ -1,5 +1,7 @@
 package doctor
 
+// This file checks the configuration files with the validator of kraftd preflight.
+
 import (
 	"fmt"
 	"slices"

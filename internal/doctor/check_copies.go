@@ -1,5 +1,7 @@
 package doctor
 
+// This file checks that the copies of the metadata log are intact and agree.
+
 import (
 	"fmt"
 	"slices"

@@ -1,5 +1,7 @@
 package doctor
 
+// This file checks the log directories of the brokers against the metadata.
+
 import (
 	"fmt"
 	"maps"

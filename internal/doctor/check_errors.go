@@ -1,5 +1,7 @@
 package doctor
 
+// This file lists the lasting errors that no other check explains.
+
 import (
 	"slices"
 	"strings"

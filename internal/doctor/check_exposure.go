@@ -1,5 +1,7 @@
 package doctor
 
+// This file notes the known bugs to which the cluster's release of Kafka is exposed.
+
 import (
 	"slices"
 

@@ -1,5 +1,7 @@
 package doctor
 
+// This file checks that the nodes still accept new connections.
+
 import (
 	"crypto/tls"
 	"crypto/x509"

@@ -1,5 +1,7 @@
 package doctor
 
+// This file checks that each address leads to the node that it belongs to.
+
 import (
 	"fmt"
 	"slices"

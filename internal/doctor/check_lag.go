@@ -1,5 +1,7 @@
 package doctor
 
+// This file checks that each broker keeps up with the metadata log.
+
 import (
 	"fmt"
 

@@ -1,5 +1,7 @@
 package doctor
 
+// This file checks that no limit on the size of messages refuses every write.
+
 import (
 	"fmt"
 	"slices"

@@ -1,5 +1,7 @@
 package doctor
 
+// This file finds the connections to controllers that keep failing, and the end that is at fault.
+
 import (
 	"maps"
 	"net"

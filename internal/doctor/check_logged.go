@@ -1,5 +1,7 @@
 package doctor
 
+// This file adds the causes that the logs prove by themselves.
+
 import (
 	"fmt"
 	"slices"

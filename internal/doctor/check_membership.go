@@ -1,5 +1,7 @@
 package doctor
 
+// This file checks that all inputs agree on the cluster id, the directory ids and the voters.
+
 import (
 	"fmt"
 	"maps"

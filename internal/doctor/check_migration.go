@@ -1,5 +1,7 @@
 package doctor
 
+// This file checks that a migration from ZooKeeper does not wait for nodes.
+
 import (
 	"time"
 

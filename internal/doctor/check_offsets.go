@@ -1,5 +1,7 @@
 package doctor
 
+// This file checks that the leaders of partitions serve them.
+
 import (
 	"fmt"
 	"slices"

@@ -1,5 +1,7 @@
 package doctor
 
+// This file checks that each partition has a leader, and its replicas in sync.
+
 import (
 	"fmt"
 	"maps"

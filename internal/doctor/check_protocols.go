@@ -1,5 +1,7 @@
 package doctor
 
+// This file finds a node whose security protocol differs from that of the others.
+
 import (
 	"fmt"
 	"slices"

@@ -1,5 +1,7 @@
 package doctor
 
+// This file checks the quotas and throttles, which delay work without an error.
+
 import (
 	"cmp"
 	"fmt"

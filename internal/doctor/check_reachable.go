@@ -1,5 +1,7 @@
 package doctor
 
+// This file checks that each unfenced broker can be reached.
+
 import (
 	"fmt"
 	"net"

@@ -1,5 +1,7 @@
 package doctor
 
+// This file explains a node's failure by an error that names its cause.
+
 import (
 	"slices"
 	"time"

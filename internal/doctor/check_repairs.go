@@ -1,5 +1,7 @@
 package doctor
 
+// This file changes the advice for damage that kraftd repairs by itself.
+
 import (
 	"slices"
 	"time"

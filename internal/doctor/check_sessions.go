@@ -1,5 +1,7 @@
 package doctor
 
+// This file checks that each broker has a session, and keeps it.
+
 import (
 	"cmp"
 	"fmt"

@@ -1,5 +1,7 @@
 package doctor
 
+// This file quotes the error that ended a process, if nothing else explains the exit.
+
 import (
 	"cmp"
 	"slices"

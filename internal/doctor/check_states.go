@@ -1,5 +1,7 @@
 package doctor
 
+// This file checks that equal logs have given equal metadata.
+
 import (
 	"fmt"
 	"slices"

@@ -1,5 +1,7 @@
 package doctor
 
+// This file checks that the brokers can create their internal topics.
+
 import (
 	"fmt"
 	"slices"

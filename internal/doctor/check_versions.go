@@ -1,5 +1,7 @@
 package doctor
 
+// This file checks that no registered node blocks an upgrade of metadata.version.
+
 import (
 	"fmt"
 

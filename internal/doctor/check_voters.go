@@ -1,5 +1,7 @@
 package doctor
 
+// This file checks that each voter leads, or fetches from the leader.
+
 import (
 	"fmt"
 

@@ -1,5 +1,7 @@
 package kafkatest
 
+// This file recognizes the known bugs of Kafka in the findings of a run.
+
 import (
 	"embed"
 	"fmt"

@@ -1,5 +1,7 @@
 package kafkatest
 
+// This file runs many seeds, and sums up their findings.
+
 import (
 	"cmp"
 	"context"
@@ -178,6 +180,7 @@ func (c *Campaign) Run(ctx context.Context) (*Summary, error) {
 	return summary, failure
 }
 
+// playedScript is the outcome of a known bug's script.
 type playedScript struct {
 	bug     string
 	outcome *Outcome

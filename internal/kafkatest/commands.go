@@ -1,5 +1,7 @@
 package kafkatest
 
+// This file defines the commands of a script.
+
 import (
 	"fmt"
 	"slices"

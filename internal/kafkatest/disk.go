@@ -1,5 +1,7 @@
 package kafkatest
 
+// This file has the faults of a node's disk.
+
 import (
 	"fmt"
 	"os"

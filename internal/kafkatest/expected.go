@@ -1,5 +1,7 @@
 package kafkatest
 
+// This file decides which findings fail a command.
+
 import (
 	"fmt"
 	"slices"

@@ -1,5 +1,7 @@
 package kafkatest
 
+// This file draws the random schedule of a seed.
+
 import (
 	"math/rand/v2"
 	"slices"
@@ -33,6 +35,7 @@ const sampledCrashPoints = 4
 // smallChunk is a size of responses with which every snapshot takes several.
 const smallChunk = 100
 
+// generator draws the commands of one schedule while it runs.
 type generator struct {
 	*rand.Rand
 	cluster *cluster

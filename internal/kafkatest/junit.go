@@ -1,5 +1,7 @@
 package kafkatest
 
+// This file writes the results as JUnit XML.
+
 import (
 	"encoding/xml"
 	"fmt"
@@ -9,6 +11,7 @@ import (
 	"strings"
 )
 
+// junitSuite has the results of one build.
 type junitSuite struct {
 	Name     string      `xml:"name,attr"`
 	Tests    int         `xml:"tests,attr"`
@@ -19,6 +22,7 @@ type junitSuite struct {
 	Output   string      `xml:"system-out,omitempty"`
 }
 
+// junitCase is one test of a suite.
 type junitCase struct {
 	Class   string        `xml:"classname,attr"`
 	Name    string        `xml:"name,attr"`
@@ -27,6 +31,7 @@ type junitCase struct {
 	Output  string        `xml:"system-out,omitempty"`
 }
 
+// junitMessage says why a case has not passed.
 type junitMessage struct {
 	Message string `xml:"message,attr"`
 	Text    string `xml:",chardata"`

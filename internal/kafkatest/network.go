@@ -1,5 +1,7 @@
 package kafkatest
 
+// This file carries the messages between the nodes of a run.
+
 import (
 	"bytes"
 	"encoding/binary"
@@ -31,6 +33,7 @@ const (
 	unsupportedVersion = 35
 )
 
+// network holds the links, and the messages in flight.
 type network struct {
 	links     [maxNodes][maxNodes]link
 	packets   []*packet   // in the order in which they were sent

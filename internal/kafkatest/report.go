@@ -1,5 +1,7 @@
 package kafkatest
 
+// This file writes the report of a finding.
+
 import (
 	"bytes"
 	"context"

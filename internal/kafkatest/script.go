@@ -1,5 +1,7 @@
 package kafkatest
 
+// This file parses and prints scripts.
+
 import (
 	"errors"
 	"fmt"

@@ -1,5 +1,7 @@
 package kafkatest
 
+// This file shortens a script while it keeps its finding.
+
 import (
 	"maps"
 	"slices"

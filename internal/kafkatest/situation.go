@@ -1,5 +1,7 @@
 package kafkatest
 
+// This file checks that the script of a known bug has reached that bug's situation.
+
 import (
 	"fmt"
 

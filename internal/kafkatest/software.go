@@ -1,5 +1,7 @@
 package kafkatest
 
+// This file downloads and compiles what a build needs.
+
 import (
 	"context"
 	"errors"

@@ -1,5 +1,7 @@
 package kafkatest
 
+// This file records what has happened in a run, for its report.
+
 import (
 	"fmt"
 	"maps"

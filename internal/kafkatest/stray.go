@@ -1,5 +1,7 @@
 package kafkatest
 
+// This file sends requests from outside the cluster, which must change nothing.
+
 import (
 	"fmt"
 

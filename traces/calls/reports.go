@@ -1,5 +1,7 @@
 package calls
 
+// This file compares the digests that nodes report for the same offset.
+
 // report is a digest, and the event that had it first.
 type report struct {
 	digest  uint64

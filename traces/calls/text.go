@@ -1,5 +1,7 @@
 package calls
 
+// This file describes a result in one line.
+
 import (
 	"fmt"
 	"path/filepath"

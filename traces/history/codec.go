@@ -1,5 +1,7 @@
 package history
 
+// This file encodes and decodes the lines of a history.
+
 import (
 	"math"
 	"slices"

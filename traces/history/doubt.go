@@ -1,5 +1,7 @@
 package history
 
+// This file finds signs that the files with one header are of repeated tests.
+
 import (
 	"cmp"
 	"fmt"

@@ -1,5 +1,7 @@
 package history
 
+// This file reads and writes the file of a history.
+
 import (
 	"bufio"
 	"cmp"

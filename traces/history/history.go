@@ -1,5 +1,7 @@
 package history
 
+// This file has the client operations of one run on a log.
+
 import (
 	"time"
 

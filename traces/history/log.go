@@ -1,5 +1,7 @@
 package history
 
+// This file reads and writes the committed log beside a history.
+
 import (
 	"bytes"
 	"encoding/json"
@@ -18,6 +20,7 @@ import (
 // other record.
 const LogFile = "committed"
 
+// logLine is the JSON form of one record.
 type logLine struct {
 	Value    string `json:"value,omitempty"`
 	Internal bool   `json:"internal,omitempty"`

@@ -1,5 +1,7 @@
 package history
 
+// This file measures the concurrency of a history.
+
 import (
 	"cmp"
 	"fmt"

@@ -1,5 +1,7 @@
 package judge
 
+// This file derives the committed log of a run from its traces.
+
 import (
 	"cmp"
 	"io"

@@ -1,5 +1,7 @@
 package judge
 
+// This file decides whether a history belongs to the traces of a run.
+
 import (
 	"fmt"
 

@@ -1,5 +1,7 @@
 package judge
 
+// This file shrinks a recording that any of the validators rejects.
+
 import (
 	"context"
 	"fmt"

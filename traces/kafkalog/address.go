@@ -1,5 +1,7 @@
 package kafkalog
 
+// This file finds the nodes that a log names only by their addresses.
+
 import (
 	"maps"
 	"slices"

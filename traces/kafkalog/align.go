@@ -1,5 +1,7 @@
 package kafkalog
 
+// This file bounds the differences between the nodes' clocks, from the messages between them.
+
 import (
 	"math"
 	"slices"
@@ -12,6 +14,7 @@ type skew struct{ least, most int64 }
 // link is the direction from a sender to a receiver.
 type link struct{ from, to int32 }
 
+// skews has the bounds of each link.
 type skews map[link]skew
 
 // pairInOrder pairs requests without using correlation ids. It first pairs the requests that have only one possible

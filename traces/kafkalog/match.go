@@ -1,5 +1,7 @@
 package kafkalog
 
+// This file pairs each received request with a sent one, since Kafka's logs do not link them.
+
 import "github.com/quorate/quorate/traces/event"
 
 // content is the part of a request that is compared when pairing. Requests with equal content differ only in their

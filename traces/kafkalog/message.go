@@ -1,5 +1,7 @@
 package kafkalog
 
+// This file parses the messages in Kafka's log lines.
+
 import (
 	"errors"
 	"fmt"

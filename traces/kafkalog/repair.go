@@ -1,5 +1,7 @@
 package kafkalog
 
+// This file corrects the pairs of requests that match.go has got wrong.
+
 import (
 	"slices"
 

@@ -1,5 +1,7 @@
 package kafkalog
 
+// This file parses the lines in which a replica changes its role.
+
 import (
 	"cmp"
 	"errors"

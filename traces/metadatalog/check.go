@@ -1,5 +1,7 @@
 package metadatalog
 
+// This file reads the copies of a metadata log, and validates the best one.
+
 import (
 	"fmt"
 	"path/filepath"

@@ -1,5 +1,7 @@
 package metadatalog
 
+// This file holds the metadata that the rules of leadership depend on.
+
 import (
 	"encoding/binary"
 	"slices"
@@ -27,6 +29,7 @@ type cluster struct {
 // 0.
 type since struct{ offset, time int64 }
 
+// broker is the registration of a broker.
 type broker struct {
 	id                    int32
 	epoch                 int64
@@ -43,6 +46,7 @@ type broker struct {
 
 func (b *broker) unfenced() bool { return b.registered && !b.fenced }
 
+// topic is a topic with its partitions.
 type topic struct {
 	id    records.UUID
 	name  string

@@ -1,5 +1,7 @@
 package metadatalog
 
+// This file chooses the copy to check, and compares the others with it.
+
 import (
 	"fmt"
 	"iter"

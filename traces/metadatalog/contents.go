@@ -1,5 +1,7 @@
 package metadatalog
 
+// This file lists what users have created in a cluster.
+
 import (
 	"crypto/sha256"
 	"fmt"

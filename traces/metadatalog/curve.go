@@ -1,5 +1,7 @@
 package metadatalog
 
+// This file reduces a time series to the size of a picture.
+
 // curve is a time series, reduced to as many intervals as fit in a picture. Each interval keeps its maximum.
 type curve struct {
 	from, width int64 // milliseconds

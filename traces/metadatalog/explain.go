@@ -1,5 +1,7 @@
 package metadatalog
 
+// This file finds the cause of a partition's change, by trying each in the specification.
+
 import (
 	"fmt"
 

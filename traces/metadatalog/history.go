@@ -1,5 +1,7 @@
 package metadatalog
 
+// This file records the history of the partitions that have a violation.
+
 import (
 	"fmt"
 	"slices"

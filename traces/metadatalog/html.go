@@ -1,5 +1,7 @@
 package metadatalog
 
+// This file draws the report as a page with a timeline.
+
 import (
 	"cmp"
 	_ "embed"

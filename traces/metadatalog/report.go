@@ -1,5 +1,7 @@
 package metadatalog
 
+// This file has the result of a check.
+
 import (
 	"cmp"
 	"errors"

@@ -1,5 +1,7 @@
 package metadatalog
 
+// This file checks that copies with equal records also give equal metadata.
+
 import (
 	"fmt"
 	"slices"

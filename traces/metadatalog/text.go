@@ -1,5 +1,7 @@
 package metadatalog
 
+// This file writes the report as text.
+
 import (
 	"fmt"
 	"io"

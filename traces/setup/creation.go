@@ -1,5 +1,7 @@
 package setup
 
+// This file validates how an empty node decides to create a cluster or to join one.
+
 import (
 	"fmt"
 	"slices"

@@ -1,5 +1,7 @@
 package setup
 
+// This file notes the Sometimes properties that a run reaches.
+
 import (
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/spec/bootstrap"

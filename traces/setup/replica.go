@@ -1,5 +1,7 @@
 package setup
 
+// This file follows a replica's own events, on which the setup events depend.
+
 import (
 	"slices"
 

@@ -1,5 +1,7 @@
 package setup
 
+// This file describes a rejected setup event.
+
 import (
 	"fmt"
 	"path/filepath"

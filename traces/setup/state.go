@@ -1,5 +1,7 @@
 package setup
 
+// This file has a node's state in the specifications of bootstrap and cluster ids.
+
 import (
 	"errors"
 	"fmt"
@@ -73,6 +75,7 @@ type state struct {
 	idle   bool // the event changed nothing
 }
 
+// directory is what is known of one log directory.
 type directory struct {
 	now, disk clusterid.Meta
 	offline   bool

@@ -1,5 +1,7 @@
 package setup
 
+// This file takes the action that a setup event names.
+
 import (
 	"fmt"
 

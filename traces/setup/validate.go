@@ -1,5 +1,7 @@
 package setup
 
+// This file validates the setup events of a run.
+
 import (
 	"cmp"
 	"fmt"
@@ -161,6 +163,7 @@ type node struct {
 	states  []*state // those that explain the events so far
 }
 
+// validator is one validation in progress.
 type validator struct {
 	opt      Options
 	rules    *composed.Rules

@@ -1,5 +1,7 @@
 package conform
 
+// This file separates what a logger has added to a line from what the program has logged.
+
 import (
 	"fmt"
 	"slices"

@@ -1,5 +1,7 @@
 package conform
 
+// This file has the result of a validation.
+
 import (
 	"cmp"
 	"context"

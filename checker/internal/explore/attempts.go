@@ -1,5 +1,7 @@
 package explore
 
+// This file asks a specification why an action is disabled in a state.
+
 import (
 	"slices"
 

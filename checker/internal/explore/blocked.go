@@ -1,5 +1,7 @@
 package explore
 
+// This file counts the states in which a limit of the model blocks each action, for the report of a verdict's scope.
+
 import (
 	"slices"
 

@@ -1,5 +1,8 @@
 package explore
 
+// This file finds the canonical state of an interned System, which stands for all states that differ from it by a
+// renaming.
+
 import (
 	"math/bits"
 

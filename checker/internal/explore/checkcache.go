@@ -1,5 +1,7 @@
 package explore
 
+// This file saves evaluating the invariants of a System again for components that have passed them.
+
 import (
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/store"

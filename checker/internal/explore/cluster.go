@@ -1,5 +1,7 @@
 package explore
 
+// This file connects the processes, or ranks, that share one search.
+
 import (
 	"encoding/json"
 	"errors"

@@ -1,5 +1,7 @@
 package explore
 
+// This file counts and times the actions of a search, for -coverage.
+
 import (
 	"math"
 	"math/bits"

@@ -1,5 +1,7 @@
 package explore
 
+// This file collects the states that may be among those on disk, and looks them up in batches.
+
 import (
 	"cmp"
 	"runtime"

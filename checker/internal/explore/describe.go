@@ -1,5 +1,7 @@
 package explore
 
+// This file lists the fields of a System's state, for reports.
+
 import (
 	"fmt"
 	"maps"

@@ -1,5 +1,7 @@
 package explore
 
+// This file has the depth-first search.
+
 import (
 	"fmt"
 	"time"

@@ -1,5 +1,7 @@
 package explore
 
+// This file moves the visited states to disk when they exceed the memory limit.
+
 import (
 	"iter"
 	"math/bits"

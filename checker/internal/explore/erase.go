@@ -1,5 +1,7 @@
 package explore
 
+// This file removes the type parameter from a specification, so that the searches are compiled only once.
+
 import (
 	"unsafe"
 
@@ -78,6 +80,7 @@ func (e *Erased) Info() *contract.Info { return e.Original.Info() }
 // must not be called.
 func Opaque(e *Erased) Spec[Tuple] { return opaque{erased: e} }
 
+// opaque presents an Erased as a Spec again.
 type opaque struct {
 	Spec[Tuple]
 	erased *Erased

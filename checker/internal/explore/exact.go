@@ -1,5 +1,7 @@
 package explore
 
+// This file inserts states by comparing them whole, for a search that does not rely on fingerprints.
+
 import (
 	"bytes"
 	"sync/atomic"

@@ -1,5 +1,8 @@
 package explore
 
+// This file adds to a result what its verdict does not cover, and to a counterexample what else could almost have
+// happened.
+
 import (
 	"cmp"
 	"fmt"

@@ -1,5 +1,7 @@
 package explore
 
+// This file turns a panic in a search into an error that names the state.
+
 import (
 	"slices"
 

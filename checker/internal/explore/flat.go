@@ -1,5 +1,8 @@
 package explore
 
+// This file runs a System without interning or caches. It is the slow second engine against which the interned one is
+// tested.
+
 import (
 	"bytes"
 	"fmt"
@@ -41,6 +44,7 @@ func Flat[R, M, G comparable](sys contract.System[R, M, G]) Spec[FlatState[R, M,
 	return &flat[R, M, G]{sys: sys, erased: erased, checks: checksOf(sys), info: info, layout: layoutsOf[R, M, G]()}
 }
 
+// flat is the specification that Flat returns.
 type flat[R, M, G comparable] struct {
 	sys    contract.System[R, M, G]
 	erased *system

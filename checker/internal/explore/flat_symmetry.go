@@ -1,5 +1,7 @@
 package explore
 
+// This file adds symmetry to the engine of flat.go, by brute force.
+
 import (
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/store"

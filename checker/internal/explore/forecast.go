@@ -1,5 +1,7 @@
 package explore
 
+// This file estimates the final size of a search from the widths of its levels so far.
+
 import (
 	"fmt"
 	"math"

@@ -1,5 +1,7 @@
 package explore
 
+// This file stores the states of a level in packed chunks, in memory or on disk.
+
 import (
 	"fmt"
 	"sync"

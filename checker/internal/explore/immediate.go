@@ -1,5 +1,7 @@
 package explore
 
+// This file takes the steps that deliver their messages at once, so that a whole exchange is one step.
+
 import (
 	"fmt"
 

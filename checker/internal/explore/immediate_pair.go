@@ -1,5 +1,7 @@
 package explore
 
+// This file is the fast path of immediate.go, for one request and its response.
+
 // request is a fast version of takeSlowly for the most frequent chain of immediate messages: process i sends one
 // request, the receiver sends at most one response, and the response handler sends nothing. It counts the same
 // steps in the same order, but keeps no intermediate states, and does not emit a state that was just emitted or

@@ -1,5 +1,7 @@
 package explore
 
+// This file adds the liveness properties of a System to both engines.
+
 import (
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/store"
@@ -18,6 +20,7 @@ func internLive(sys *system) *internedLive {
 	return &internedLive{s}
 }
 
+// internedLive is an interned System with liveness properties.
 type internedLive struct{ *interned }
 
 // Liveness implements LiveSpec.
@@ -38,6 +41,7 @@ func FlatLive[R, M, G comparable](sys contract.LiveSystem[R, M, G]) LiveSpec[Fla
 	return &flatLive[R, M, G]{Flat(sys).(*flat[R, M, G]), sys}
 }
 
+// flatLive is a flat System with liveness properties.
 type flatLive[R, M, G comparable] struct {
 	*flat[R, M, G]
 	sys contract.LiveSystem[R, M, G]

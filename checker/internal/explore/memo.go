@@ -1,5 +1,7 @@
 package explore
 
+// This file caches the steps of each process state, and of each pair of a process state and a message.
+
 import (
 	"fmt"
 	"math/bits"
@@ -115,6 +117,7 @@ type memo struct {
 	n       int
 }
 
+// memoEntry holds the cached steps of one key.
 type memoEntry struct {
 	key  uint64
 	list listing

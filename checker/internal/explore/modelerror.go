@@ -1,5 +1,7 @@
 package explore
 
+// This file has the errors for which the specification is to blame.
+
 import (
 	"cmp"
 	"errors"

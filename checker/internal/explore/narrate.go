@@ -1,5 +1,7 @@
 package explore
 
+// This file lets a specification describe a step in plain words.
+
 import (
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/store"

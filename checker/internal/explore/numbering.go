@@ -1,5 +1,8 @@
 package explore
 
+// This file translates the numbers of components between the ranks of a search, each of which interns values in its
+// own order.
+
 import (
 	"bufio"
 	"bytes"

@@ -1,5 +1,7 @@
 package explore
 
+// This file computes the images of each component under the permutations of a symmetry.
+
 import (
 	"bytes"
 	"fmt"

@@ -1,5 +1,7 @@
 package explore
 
+// This file finds the bytes of a value that are no part of it, so that equal values have equal bytes.
+
 import (
 	"reflect"
 	"unsafe"
@@ -14,6 +16,7 @@ type byteLayout struct {
 	pointers []pointerField
 }
 
+// pointerField locates a field that holds a pointer.
 type pointerField struct {
 	name         string
 	offset, size uintptr

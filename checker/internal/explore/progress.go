@@ -1,5 +1,7 @@
 package explore
 
+// This file reports the progress of a running search.
+
 import (
 	"fmt"
 	"os"

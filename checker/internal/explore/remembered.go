@@ -1,5 +1,7 @@
 package explore
 
+// This file caches the results of functions that read only a part of a state.
+
 import (
 	"reflect"
 	"sync"
@@ -14,6 +16,7 @@ type answerCache[T any] struct {
 	entries []answer[T]
 }
 
+// answer is one entry of an answerCache.
 type answer[T any] struct {
 	key    Tuple
 	isSet  bool

@@ -1,5 +1,7 @@
 package explore
 
+// This file builds the result of a search from the counts of its workers.
+
 import (
 	"cmp"
 	"fmt"

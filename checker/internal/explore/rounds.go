@@ -1,5 +1,7 @@
 package explore
 
+// This file exchanges the successors that the ranks of a search have found for each other.
+
 import (
 	"encoding/binary"
 	"errors"

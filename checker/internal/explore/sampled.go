@@ -1,5 +1,7 @@
 package explore
 
+// This file adapts a search to the specifications of package model.
+
 import (
 	"crypto/sha256"
 	"fmt"

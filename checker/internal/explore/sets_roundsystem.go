@@ -1,5 +1,7 @@
 package explore
 
+// This file presents one round of a System to the search by sets.
+
 import (
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/sets"

@@ -1,5 +1,7 @@
 package explore
 
+// This file presents an interned System to package sets.
+
 import (
 	"slices"
 

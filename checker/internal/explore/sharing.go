@@ -1,5 +1,7 @@
 package explore
 
+// This file detects a specification whose Next writes to shared memory, and then limits the search to one worker.
+
 import (
 	"fmt"
 	"reflect"

@@ -1,5 +1,7 @@
 package explore
 
+// This file shortens a counterexample that a random or depth-first search has found.
+
 import (
 	"context"
 	"fmt"

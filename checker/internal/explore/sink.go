@@ -1,5 +1,7 @@
 package explore
 
+// This file has the sink to which a specification passes the successors of a state.
+
 import (
 	"math"
 

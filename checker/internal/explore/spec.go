@@ -1,5 +1,7 @@
 package explore
 
+// This file has the interface of a specification, and the optional ones that extend it.
+
 import (
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/store"

@@ -1,5 +1,7 @@
 package explore
 
+// This file records a state that has no successor, for the report.
+
 import (
 	"github.com/quorate/quorate/checker/internal/store"
 	"github.com/quorate/quorate/checker/report"

@@ -1,5 +1,7 @@
 package explore
 
+// This file has a single-threaded search whose caller chooses the steps to follow.
+
 import (
 	"context"
 	"slices"

@@ -1,5 +1,7 @@
 package explore
 
+// This file lists the permutations of a symmetry.
+
 import (
 	"fmt"
 	"slices"

@@ -1,5 +1,7 @@
 package explore
 
+// This file tests a declared symmetry by brute force.
+
 import (
 	"cmp"
 	"fmt"
@@ -101,6 +103,7 @@ type verification struct {
 	steps   uint64 // the total number of steps from one state of each orbit
 }
 
+// verifiedStep is a step with all that a renaming must preserve.
 type verifiedStep struct {
 	state             State
 	key               string

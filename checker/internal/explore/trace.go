@@ -1,5 +1,7 @@
 package explore
 
+// This file rebuilds a behaviour from the parent log, which stores only the number of each step.
+
 import (
 	"slices"
 

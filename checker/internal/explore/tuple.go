@@ -1,5 +1,7 @@
 package explore
 
+// This file has the state of an interned System.
+
 import "github.com/quorate/quorate/checker/contract"
 
 // Tuple is a state of an interned System. It holds the numbers of the state's components in one cache line: the

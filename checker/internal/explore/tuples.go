@@ -1,5 +1,7 @@
 package explore
 
+// This file generates the successors of a Tuple from the cached steps of its components.
+
 import (
 	"math"
 	"sync/atomic"

@@ -1,5 +1,7 @@
 package explore
 
+// This file tests that a specification keeps the rules on which a verdict relies, such as determinism.
+
 import (
 	"bytes"
 	"fmt"

@@ -1,5 +1,7 @@
 package explore
 
+// This file tests that the states which a search merges behave alike.
+
 import (
 	"math/rand/v2"
 	"slices"

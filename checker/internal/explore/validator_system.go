@@ -19,6 +19,7 @@ type systemCall struct {
 	steps       []stepHash
 }
 
+// stepHash identifies a step by its action and a hash.
 type stepHash struct {
 	action contract.ActionID
 	hash   uint64

@@ -1,5 +1,7 @@
 package explore
 
+// This file builds and verifies the counterexample to a property.
+
 import (
 	"github.com/quorate/quorate/checker/internal/store"
 	"github.com/quorate/quorate/checker/report"

@@ -1,5 +1,7 @@
 package explore
 
+// This file creates the directory for a run's temporary files, and removes those of runs that have died.
+
 import (
 	"fmt"
 	"os"

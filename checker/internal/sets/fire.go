@@ -1,5 +1,7 @@
 package sets
 
+// This file applies the steps of a System to a whole set of states at once.
+
 import (
 	"errors"
 

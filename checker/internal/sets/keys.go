@@ -1,5 +1,7 @@
 package sets
 
+// This file divides the states into sets by the part that belongs to no level, and orders those sets.
+
 import (
 	"errors"
 	"slices"

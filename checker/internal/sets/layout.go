@@ -1,5 +1,7 @@
 package sets
 
+// This file orders the levels of the diagrams.
+
 import (
 	"cmp"
 	"slices"

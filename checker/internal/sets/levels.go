@@ -1,5 +1,7 @@
 package sets
 
+// This file divides a state into one value for each level of a diagram.
+
 import (
 	"encoding/binary"
 	"slices"

@@ -1,5 +1,7 @@
 package sets
 
+// This file lets one state of a process stand for all that look alike to a property.
+
 import "github.com/quorate/quorate/checker/contract"
 
 // outliner lets one state of a process stand for all that a method of the System cannot tell from it.

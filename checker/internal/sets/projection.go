@@ -1,5 +1,7 @@
 package sets
 
+// This file reduces a set of states to the parts that a property reads.
+
 import "github.com/quorate/quorate/checker/internal/mdd"
 
 // projection drops the messages of a set, and replaces each process state by an image. The values of a projected diagram are those

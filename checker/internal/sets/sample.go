@@ -1,5 +1,7 @@
 package sets
 
+// This file gives access to single states of a finished search, so that the ordinary engine can test them.
+
 import "math/rand/v2"
 
 // Contains reports whether the search has found a state.

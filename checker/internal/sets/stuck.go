@@ -1,5 +1,7 @@
 package sets
 
+// This file finds the states of a set that have no step.
+
 import (
 	"slices"
 

@@ -1,5 +1,7 @@
 package store
 
+// This file keeps the whole states of an exact search.
+
 import (
 	"bufio"
 	"encoding/binary"

@@ -1,5 +1,7 @@
 package store
 
+// This file divides the memory limit of a search.
+
 import "fmt"
 
 // Budget divides a search's memory limit among its parts. It excludes the model's caches, whose size is not known

@@ -1,5 +1,7 @@
 package store
 
+// This file packs a state as its difference from another.
+
 import (
 	"fmt"
 	"math/bits"

@@ -1,5 +1,7 @@
 package store
 
+// This file grows the table of fingerprints.
+
 import (
 	"math/bits"
 	"runtime"

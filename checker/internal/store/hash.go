@@ -1,5 +1,7 @@
 package store
 
+// This file computes the fingerprints of states.
+
 import (
 	"encoding/binary"
 	"math/bits"

@@ -1,5 +1,7 @@
 package store
 
+// This file has a list of states that never move.
+
 // List is a growing list of states. It keeps them in pages, so they never move.
 type List struct {
 	typ      *Type

@@ -1,5 +1,7 @@
 package store
 
+// This file packs into one number where a state was found, and how it was reached.
+
 import (
 	"fmt"
 	"math/big"

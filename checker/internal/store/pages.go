@@ -1,5 +1,7 @@
 package store
 
+// This file has an array that grows while others read it.
+
 import (
 	"bytes"
 	"fmt"

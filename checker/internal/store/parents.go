@@ -1,5 +1,7 @@
 package store
 
+// This file stores how each state was first reached, from which a counterexample is rebuilt.
+
 import (
 	"bufio"
 	"cmp"

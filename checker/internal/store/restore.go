@@ -1,5 +1,7 @@
 package store
 
+// This file fills the table of fingerprints from a checkpoint.
+
 import (
 	"bufio"
 	"encoding/binary"

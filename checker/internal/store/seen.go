@@ -1,5 +1,7 @@
 package store
 
+// This file has the set of visited states for a search with one thread.
+
 // Seen is the set of visited fingerprints of a single-threaded search, optionally with a number for each
 // fingerprint. Like Table, it is stored outside the Go heap.
 type Seen struct {

@@ -1,5 +1,7 @@
 package store
 
+// This file has the checksummed file to which a search spills.
+
 import (
 	"errors"
 	"fmt"

@@ -1,5 +1,7 @@
 package store
 
+// This file has the set of visited states that all workers of a search share.
+
 import (
 	"math/bits"
 	"runtime"

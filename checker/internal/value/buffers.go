@@ -1,11 +1,14 @@
 package value
 
+// This file copies the slices of a value into memory that is reused.
+
 import "reflect"
 
 // Buffers keep the slices of a copy apart from those of its original, in memory that each use of the copy reuses.
 // Unlike a [Spare], they allow elements with pointers, such as strings.
 type Buffers []buffer
 
+// buffer is the memory for one slice of the copy.
 type buffer struct{ copy, original, memory reflect.Value }
 
 // NewBuffers returns the buffers for two addressable values of one type. It returns nil if the type has no slices, or

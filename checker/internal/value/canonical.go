@@ -1,5 +1,7 @@
 package value
 
+// This file chooses one encoding for all permutations of a state.
+
 import (
 	"bytes"
 	"slices"

@@ -1,5 +1,7 @@
 package value
 
+// This file compiles a Go type into a Codec: the operations that encode, decode and copy its values.
+
 import (
 	"fmt"
 	"reflect"
@@ -27,6 +29,7 @@ func IndexedBy(f reflect.StructField) string {
 // IsRole reports whether a field has the tag `model:"role"`. Such fields hold the nodes of consecutive actors.
 func IsRole(f reflect.StructField) bool { return f.Tag.Get("model") == "role" }
 
+// kind says what an operation of a Codec handles.
 type kind uint8
 
 const (
@@ -127,6 +130,7 @@ func indexDomain(domains []domain, name string) int {
 	return 1 + slices.IndexFunc(domains, func(d domain) bool { return d.numbers != nil && d.Type.Name() == name })
 }
 
+// compiler holds the codecs of the types that one Compile has met.
 type compiler struct {
 	root    reflect.Type
 	domains []domain

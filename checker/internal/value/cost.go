@@ -1,5 +1,7 @@
 package value
 
+// This file names the fields that make a state slow to copy or to encode.
+
 import (
 	"cmp"
 	"reflect"

@@ -1,5 +1,7 @@
 package value
 
+// This file numbers the common values of a type, so that each is encoded in one byte.
+
 import (
 	"fmt"
 	"hash/crc32"

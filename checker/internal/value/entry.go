@@ -1,5 +1,7 @@
 package value
 
+// This file treats a Collection of entries as a map.
+
 import "reflect"
 
 // Entry is an item of a Collection that stands for a map. Its keys are distinct.

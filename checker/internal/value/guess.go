@@ -1,5 +1,7 @@
 package value
 
+// This file makes up plausible values of a type.
+
 import (
 	"reflect"
 	"slices"

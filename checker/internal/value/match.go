@@ -1,5 +1,7 @@
 package value
 
+// This file compares a value with its JSON form in a log.
+
 import (
 	"encoding/base64"
 	"fmt"

@@ -1,5 +1,7 @@
 package value
 
+// This file looks values up in a dictionary by their memory, without encoding them.
+
 import (
 	"math/bits"
 	"slices"
@@ -32,6 +34,7 @@ type numberer struct {
 	}
 }
 
+// numbererSlot is one entry of a numberer's table.
 type numbererSlot struct {
 	start  uint16 // of a value in remembered
 	used   bool

@@ -1,5 +1,7 @@
 package value
 
+// This file renames the symmetric values in an encoding.
+
 import (
 	"encoding/binary"
 	"reflect"

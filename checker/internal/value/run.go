@@ -1,5 +1,7 @@
 package value
 
+// This file is the fast path for fields that each take one byte.
+
 import (
 	"slices"
 	"unsafe"

@@ -1,5 +1,7 @@
 package value
 
+// This file compares values in place.
+
 import (
 	"encoding/binary"
 	"slices"

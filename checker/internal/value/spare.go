@@ -1,5 +1,7 @@
 package value
 
+// This file copies all slices of a flat value as one block.
+
 import (
 	"slices"
 	"unsafe"

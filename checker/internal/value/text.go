@@ -1,5 +1,7 @@
 package value
 
+// This file formats values for reports.
+
 import (
 	"cmp"
 	"fmt"

@@ -1,5 +1,7 @@
 package value
 
+// This file has helpers that inspect and vary values by reflection.
+
 import "reflect"
 
 // Items returns the list of a struct that wraps a Collection. It can be set if v can.

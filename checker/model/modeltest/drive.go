@@ -1,5 +1,7 @@
 package modeltest
 
+// This file runs an implementation along the edges of its model's state graph.
+
 import (
 	"cmp"
 	"fmt"

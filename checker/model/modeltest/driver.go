@@ -1,5 +1,7 @@
 package modeltest
 
+// This file chooses the paths along which an implementation is run.
+
 import (
 	"cmp"
 	"fmt"
@@ -23,6 +25,7 @@ type step struct {
 	to      string
 }
 
+// path is an initial state, and steps from it.
 type path struct {
 	start string
 	steps []step
@@ -86,6 +89,7 @@ type driver struct {
 	modelSteps map[string][]step
 }
 
+// edge is a step with the state that it leaves.
 type edge struct {
 	from string
 	step

@@ -1,5 +1,7 @@
 package modeltest
 
+// This file runs one path on a fresh implementation, and reports where it fails.
+
 import (
 	"errors"
 	"fmt"

@@ -1,5 +1,7 @@
 package modeltest
 
+// This file connects an implementation to the actions and the state of its model.
+
 import (
 	"errors"
 	"fmt"

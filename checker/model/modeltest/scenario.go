@@ -1,5 +1,7 @@
 package modeltest
 
+// This file takes named steps in a model alone.
+
 import (
 	"fmt"
 	"slices"

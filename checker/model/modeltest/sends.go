@@ -1,5 +1,7 @@
 package modeltest
 
+// This file compares the messages that an implementation sends with those of its model.
+
 import (
 	"fmt"
 	"reflect"

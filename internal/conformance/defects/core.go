@@ -1,5 +1,7 @@
 package defects
 
+// This file lists the defects that are planted in the core.
+
 import (
 	"path"
 	"slices"

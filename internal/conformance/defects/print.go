@@ -1,5 +1,7 @@
 package defects
 
+// This file prints which check has found each defect.
+
 import (
 	"fmt"
 	"io"

@@ -1,5 +1,7 @@
 package defects
 
+// This file has the findings of the checks for one defect.
+
 import (
 	"encoding/json"
 	"os"

@@ -1,5 +1,7 @@
 package defects
 
+// This file builds the implementation with its defects, and runs the checks on each.
+
 import (
 	"cmp"
 	"context"

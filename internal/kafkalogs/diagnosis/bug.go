@@ -1,5 +1,7 @@
 package diagnosis
 
+// This file describes a known bug of Kafka, and the clusters that it can affect.
+
 import (
 	"cmp"
 	"fmt"

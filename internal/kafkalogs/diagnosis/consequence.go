@@ -1,5 +1,7 @@
 package diagnosis
 
+// This file recognizes the errors that state no cause of their own.
+
 import "regexp"
 
 // consequence matches errors that only report that something else went wrong: a wait that failed, a lost connection,

@@ -1,5 +1,7 @@
 package diagnosis
 
+// This file ranks findings by the harm that they can do.
+
 // Harm is the part of a cluster that a finding puts at risk. A lower value is more urgent.
 type Harm uint8
 

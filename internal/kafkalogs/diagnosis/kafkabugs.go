@@ -1,5 +1,7 @@
 package diagnosis
 
+// This file lists the known bugs of Kafka.
+
 // Bugs of Kafka that code refers to. Their values are the names in [Bugs].
 const (
 	SplitBrain          Cause = "split-brain"

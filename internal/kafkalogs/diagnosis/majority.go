@@ -1,5 +1,7 @@
 package diagnosis
 
+// This file decides whether absent nodes leave the voters without a majority.
+
 import (
 	"fmt"
 	"slices"

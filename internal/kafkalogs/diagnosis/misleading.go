@@ -1,5 +1,7 @@
 package diagnosis
 
+// This file explains the errors whose words point to a wrong cause.
+
 import (
 	"encoding/binary"
 	"regexp"

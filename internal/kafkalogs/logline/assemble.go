@@ -1,5 +1,7 @@
 package logline
 
+// This file joins the lines that form one entry of a log.
+
 import (
 	"slices"
 	"strings"
@@ -34,6 +36,7 @@ type assembler struct {
 	size, indent, depth int
 }
 
+// numbered is a line with its number.
 type numbered struct {
 	text string
 	line int64

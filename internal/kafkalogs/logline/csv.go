@@ -1,5 +1,7 @@
 package logline
 
+// This file reads the CSV export of a log search.
+
 import (
 	"cmp"
 	"encoding/csv"

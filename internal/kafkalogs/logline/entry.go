@@ -1,5 +1,7 @@
 package logline
 
+// This file has one entry of a log.
+
 import (
 	"fmt"
 	"strconv"

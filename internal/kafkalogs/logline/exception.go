@@ -1,5 +1,7 @@
 package logline
 
+// This file parses Java's exceptions and stack traces.
+
 import (
 	"regexp"
 	"slices"

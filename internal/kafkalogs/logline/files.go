@@ -1,5 +1,7 @@
 package logline
 
+// This file reads the entries of log files, the oldest file first.
+
 import (
 	"bytes"
 	"cmp"

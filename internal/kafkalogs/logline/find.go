@@ -1,5 +1,7 @@
 package logline
 
+// This file finds the entry in a line of any layout.
+
 import (
 	"regexp"
 	"strconv"

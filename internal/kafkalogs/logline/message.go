@@ -1,5 +1,7 @@
 package logline
 
+// This file shortens the messages of an entry for a report.
+
 import (
 	"regexp"
 	"strings"

@@ -1,5 +1,7 @@
 package logline
 
+// This file reads the entries that are JSON objects.
+
 import (
 	"bytes"
 	"cmp"

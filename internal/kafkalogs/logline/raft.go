@@ -1,5 +1,7 @@
 package logline
 
+// This file parses the states and voter sets that Kafka's Raft code prints.
+
 import (
 	"cmp"
 	"fmt"

@@ -1,5 +1,7 @@
 package logline
 
+// This file undoes what copying and pasting does to the lines of a log.
+
 import (
 	"encoding/json"
 	"html"

@@ -1,5 +1,7 @@
 package logline
 
+// This file hides the credentials in a log.
+
 import "regexp"
 
 // Hidden replaces a secret, as in Kafka's own list of settings.

@@ -1,5 +1,7 @@
 package logline
 
+// This file reads the entries that are pairs of keys and values.
+
 import (
 	"cmp"
 	"fmt"

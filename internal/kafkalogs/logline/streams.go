@@ -1,5 +1,7 @@
 package logline
 
+// This file separates the processes whose lines one file interleaves.
+
 import (
 	"regexp"
 	"slices"

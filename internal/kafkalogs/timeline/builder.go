@@ -1,5 +1,7 @@
 package timeline
 
+// This file collects the facts about the quorum from the entries of all logs.
+
 import (
 	"cmp"
 	"hash/maphash"

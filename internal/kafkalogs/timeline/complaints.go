@@ -1,5 +1,7 @@
 package timeline
 
+// This file keeps the errors after which a process has not completed a start.
+
 import (
 	"regexp"
 	"slices"

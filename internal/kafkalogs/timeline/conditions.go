@@ -1,5 +1,7 @@
 package timeline
 
+// This file tracks the last that the logs say about each broker, and about the cluster.
+
 import (
 	"cmp"
 	"regexp"

@@ -1,5 +1,7 @@
 package timeline
 
+// This file recognizes known bugs of Kafka in the errors that end a process.
+
 import (
 	"slices"
 	"strings"

@@ -1,5 +1,7 @@
 package timeline
 
+// This file decides which facts still hold at the end of the logs, and what they mean.
+
 import (
 	"cmp"
 	"fmt"

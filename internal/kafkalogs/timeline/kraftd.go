@@ -1,5 +1,7 @@
 package timeline
 
+// This file reads the entries that kraftd logs.
+
 import (
 	"slices"
 	"strconv"

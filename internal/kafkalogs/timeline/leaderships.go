@@ -1,5 +1,7 @@
 package timeline
 
+// This file finds two processes with one id that have both won an epoch.
+
 import (
 	"slices"
 	"strconv"

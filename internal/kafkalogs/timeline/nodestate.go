@@ -1,5 +1,7 @@
 package timeline
 
+// This file has the state of each node at the end of its log.
+
 import (
 	"maps"
 	"slices"

@@ -1,5 +1,7 @@
 package timeline
 
+// This file builds a timeline from log files.
+
 import (
 	"fmt"
 	"path/filepath"

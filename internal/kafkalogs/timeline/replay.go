@@ -1,5 +1,7 @@
 package timeline
 
+// This file follows the log and the voter set of a node through its lines at INFO.
+
 import (
 	"regexp"
 	"slices"

@@ -1,5 +1,7 @@
 package timeline
 
+// This file collects the metadata that Kafka's controllers log while they replay records.
+
 import (
 	"net"
 	"regexp"

@@ -1,5 +1,7 @@
 package timeline
 
+// This file corrects the order of two lines that early releases of kraftd may swap.
+
 import (
 	"slices"
 	"strings"

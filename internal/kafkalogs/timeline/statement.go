@@ -1,5 +1,7 @@
 package timeline
 
+// This file weighs what a complaint says about its cause.
+
 import (
 	"regexp"
 	"slices"

@@ -1,5 +1,7 @@
 package timeline
 
+// This file finds repeated elections that no stop or restart explains.
+
 import (
 	"fmt"
 	"slices"

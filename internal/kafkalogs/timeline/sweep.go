@@ -1,5 +1,7 @@
 package timeline
 
+// This file combines the facts of all nodes, in the order of time.
+
 import (
 	"cmp"
 	"maps"

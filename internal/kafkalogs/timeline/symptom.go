@@ -1,5 +1,7 @@
 package timeline
 
+// This file reads the errors and warnings that Kafka logs.
+
 import (
 	"cmp"
 	"regexp"

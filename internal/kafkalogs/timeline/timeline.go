@@ -1,5 +1,7 @@
 package timeline
 
+// This file has the history of a quorum, as its logs show it.
+
 import (
 	"time"
 

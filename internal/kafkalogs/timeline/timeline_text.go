@@ -1,5 +1,7 @@
 package timeline
 
+// This file writes a timeline as text.
+
 import (
 	"fmt"
 	"maps"

@@ -1,5 +1,7 @@
 package timeline
 
+// This file recognizes Kafka's bugs around voter changes and snapshots that log no error.
+
 import (
 	"fmt"
 	"math"

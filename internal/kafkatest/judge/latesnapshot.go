@@ -1,5 +1,7 @@
 package judge
 
+// This file recognizes Kafka's bug with a snapshot that is finished too late.
+
 import (
 	"github.com/quorate/quorate/internal/kafkatest/peer"
 	"github.com/quorate/quorate/spec/kraft"

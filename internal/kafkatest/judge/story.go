@@ -1,5 +1,7 @@
 package judge
 
+// This file lists the actions of a run for its report.
+
 import (
 	"fmt"
 	"strings"

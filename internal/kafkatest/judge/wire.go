@@ -1,5 +1,7 @@
 package judge
 
+// This file converts Kafka's requests and responses to the fields that the specification has.
+
 import (
 	"encoding/binary"
 	"errors"

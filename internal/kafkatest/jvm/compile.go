@@ -1,5 +1,7 @@
 package jvm
 
+// This file compiles the Java host for one build of Kafka.
+
 import (
 	"archive/zip"
 	"bytes"

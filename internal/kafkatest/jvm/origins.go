@@ -1,5 +1,7 @@
 package jvm
 
+// This file reports which jar or directory Kafka's classes were loaded from.
+
 import (
 	"slices"
 

@@ -1,5 +1,7 @@
 package jvm
 
+// This file encodes the calls to the JVM, and decodes its answers.
+
 import (
 	"cmp"
 	"encoding/base64"

@@ -1,5 +1,7 @@
 package commits
 
+// This file collects what the events show of each epoch, and finds contradictions.
+
 import (
 	"slices"
 	"sort"
@@ -17,6 +19,7 @@ type epoch struct {
 	end    *mark // of the leader's log, when it stepped down
 }
 
+// leader is the process that leads an epoch, with the event that shows it.
 type leader struct {
 	Process
 	at Place

@@ -1,5 +1,7 @@
 package commits
 
+// This file has the commits of one cluster, with which each later event is compared.
+
 import (
 	"fmt"
 

@@ -1,5 +1,7 @@
 package commits
 
+// This file tracks which records of each epoch are known to be committed.
+
 import (
 	"slices"
 	"sort"

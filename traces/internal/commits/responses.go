@@ -1,5 +1,7 @@
 package commits
 
+// This file takes evidence about a leader from its responses, so that it needs no recording of its own.
+
 import (
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/traces/event"

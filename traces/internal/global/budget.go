@@ -1,5 +1,7 @@
 package global
 
+// This file bounds the search for hidden steps.
+
 import "github.com/quorate/quorate/spec/kraft"
 
 // Budget bounds the search for hidden steps.

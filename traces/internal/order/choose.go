@@ -1,5 +1,7 @@
 package order
 
+// This file chooses the node whose event is validated next.
+
 import (
 	"cmp"
 	"slices"

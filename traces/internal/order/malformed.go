@@ -1,5 +1,7 @@
 package order
 
+// This file has the error for a trace that no specification could accept.
+
 import (
 	"errors"
 	"fmt"

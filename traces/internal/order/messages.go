@@ -1,5 +1,7 @@
 package order
 
+// This file tracks the messages that events send and handle.
+
 import "github.com/quorate/quorate/traces/internal/step"
 
 // SentMessage returns the message that node n's next event sends in a given outcome.

@@ -1,5 +1,7 @@
 package order
 
+// This file keeps a summary of recent events, for the report of a rejection.
+
 import (
 	"github.com/quorate/quorate/traces/event"
 	"github.com/quorate/quorate/traces/internal/step"

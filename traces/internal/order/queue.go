@@ -1,5 +1,7 @@
 package order
 
+// This file merges the traces of all nodes into an order in which each message is sent before it is received.
+
 import (
 	"cmp"
 	"errors"

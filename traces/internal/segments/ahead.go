@@ -1,5 +1,7 @@
 package segments
 
+// This file decodes a segment ahead of its reader.
+
 import (
 	"io"
 	"sync"
@@ -18,6 +20,7 @@ type reader struct {
 	filling       sync.WaitGroup
 }
 
+// batch holds decoded entries, with their line numbers.
 type batch struct {
 	entries [batchEntries]event.Entry
 	lines   [batchEntries]int64

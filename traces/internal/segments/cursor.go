@@ -1,5 +1,7 @@
 package segments
 
+// This file reads at an offset of a file, which may be compressed.
+
 import (
 	"bytes"
 	"hash/crc32"

@@ -1,5 +1,7 @@
 package segments
 
+// This file lists the files that may belong to a recording, and those that are left out.
+
 import (
 	"errors"
 	"fmt"

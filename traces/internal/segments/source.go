@@ -1,5 +1,7 @@
 package segments
 
+// This file opens a file, and finds out what it contains.
+
 import (
 	"bytes"
 	"cmp"

@@ -1,5 +1,7 @@
 package step
 
+// This file identifies the messages of a trace.
+
 import (
 	"cmp"
 	"fmt"

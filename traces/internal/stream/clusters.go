@@ -1,5 +1,7 @@
 package stream
 
+// This file notes the cluster ids with which the replicas have run.
+
 import (
 	"slices"
 

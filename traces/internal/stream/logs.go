@@ -1,5 +1,7 @@
 package stream
 
+// This file compares logs as far as a recording shows them.
+
 import "github.com/quorate/quorate/spec/kraft"
 
 // plain appends records to a log, without the details that a recording does not show: their leader, and the mark of an
