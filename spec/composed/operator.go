@@ -17,7 +17,8 @@ func (x *Ctx) operate(a Action, p *Process, peer int, out *Outbox) bool {
 	case a == SetAside:
 		return hasExited && x.setAside(p)
 	case hasExited:
-		out.send(Msg{Src: p.ID, Dst: kraft.ID(peer + 1), Purpose: ForOperator})
+		request := kraft.Msg{Src: p.ID, Dst: kraft.ID(peer + 1)}
+		out.send(Msg{Msg: request, Purpose: ForOperator})
 	}
 	return hasExited
 }
@@ -27,7 +28,8 @@ func (x *Ctx) listVoter(p *Process, m *Msg, out *Outbox) bool {
 	if p.Role != kraft.Leader || !p.Voters.Has(m.Src) && !x.Rules.FormatsAnyLog {
 		return false
 	}
-	out.send(Msg{Src: p.ID, Dst: m.Src, Response: true, Purpose: ForOperator})
+	response := kraft.Msg{Src: p.ID, Dst: m.Src, Response: true}
+	out.send(Msg{Msg: response, Purpose: ForOperator})
 	return true
 }
 
