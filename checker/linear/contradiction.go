@@ -17,12 +17,14 @@ type Contradiction struct {
 	NeedsClientOrder bool
 }
 
-// Kinds of contradictions that several checks find.
+// Unwritten is the kind of a contradiction in which a read returns what nobody wrote.
+const Unwritten = "a value that no client had written"
+
+// Further kinds of contradictions that several checks find.
 const (
 	staleRead     = "a stale read"
 	lostWrite     = "a lost write"
 	failedWrite   = "a failed write that took effect"
-	unwritten     = "a value that no client had written"
 	contradictory = "operations that contradict each other"
 )
 
@@ -249,7 +251,7 @@ func (r *reducer) explain(set []int) *Contradiction {
 	isInitial, wasWritten := sees == r.object.Init, len(r.sources(last, sees, nil)) > 0
 	switch {
 	case !isInitial && !wasWritten:
-		c.What = unwritten
+		c.What = Unwritten
 		return c
 	case outdating < 0 || slices.ContainsFunc(set, func(i int) bool { return r.ops[i].Key != r.ops[last].Key }):
 		return c

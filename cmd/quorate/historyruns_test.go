@@ -194,7 +194,8 @@ func TestExplanationsOfHistories(t *testing.T) {
 		"no answered read": {storeHeader + answered("put", 1, 0, 5, `"key":"k","value":"a"`), exitLimit, "no read or compare-and-set succeeded"},
 		"only the lines suggest an order": {
 			storeHeader + answered("put", 1, 5, 5, `"key":"k","value":"a"`) + answered("get", 1, 5, 5, `"key":"k"`), exitLimit, "the clock is too coarse"},
-		"a value from nowhere": {storeHeader + answered("get", 1, 0, 5, `"key":"k","value":"a"`), exitViolated, "a value that no client had written"},
+		"a value from nowhere":            {storeHeader + answered("get", 1, 0, 5, `"key":"k","value":"a"`), exitViolated, "a value that no client had written"},
+		"a missing key as an empty value": {storeHeader + answered("get", 1, 0, 5, `"key":"k","value":""`), exitViolated, "record the read without a value"},
 		"a log": {logHeader + answered("append", 1, 0, 5, `"value":"a","offset":0`) + answered("read", 1, 5, 9, `"value":"","offset":0`), exitViolated, `
   a stale read
     line 2  client 1  0s to 5ms   append "a"  is acknowledged at offset 0

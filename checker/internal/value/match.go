@@ -55,7 +55,7 @@ func FieldAt(v reflect.Value, index []int) reflect.Value {
 }
 
 // Matches reports whether a logged value describes v. An object may leave out fields of a struct,
-// and a string may be the result of v's String method.
+// and a string may be the result of v's String method. Without such a method, a number may be in quotes, as protojson writes it.
 func Matches(v reflect.Value, logged gjson.Result) bool {
 	v = asMap(v)
 	list, order, wraps := items(v)
@@ -64,6 +64,9 @@ func Matches(v reflect.Value, logged gjson.Result) bool {
 		s, named := v.Interface().(fmt.Stringer)
 		if k == reflect.Slice && v.Type().Elem().Kind() == reflect.Uint8 && base64.StdEncoding.EncodeToString(v.Bytes()) == logged.Str {
 			return true // as encoding/json writes bytes
+		}
+		if quoted := gjson.Parse(logged.Str); !named && quoted.Type == gjson.Number && gjson.Valid(logged.Str) && matchesNumber(v, quoted) {
+			return true
 		}
 		return k == reflect.String && v.String() == logged.Str || named && slices.Contains(Spellings(s.String()), logged.Str)
 	case logged.Type == gjson.Number:

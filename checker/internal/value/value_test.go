@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 	"testing/quick"
+	"time"
 	"unsafe"
 
 	"github.com/stretchr/testify/require"
@@ -57,6 +58,14 @@ func TestMatchesASetInAnyOrder(t *testing.T) {
 	} {
 		require.Equal(t, want, Matches(set, gjson.Parse(logged)), logged)
 	}
+}
+
+// A number in quotes is that number, unless its type has names, which may be digits too.
+func TestMatchesAQuotedNumber(t *testing.T) {
+	for logged, want := range map[string]bool{`"12"`: true, `"12.0"`: true, `"13"`: false, `"12x"`: false, `""`: false} {
+		require.Equal(t, want, Matches(reflect.ValueOf(12), gjson.Parse(logged)), logged)
+	}
+	require.False(t, Matches(reflect.ValueOf(time.March), gjson.Parse(`"3"`)))
 }
 
 type numbered struct {
