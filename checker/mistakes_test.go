@@ -238,7 +238,7 @@ func TestVacuousRuns(t *testing.T) {
 	sound := faultyLease{}.module
 	for args, slips := range map[string][]fault{
 		"check -model m": {
-			{"a goal is never reached", lazy, 1, "m: vacuous no model of m reaches TwoBelieve"},
+			{"a goal is never reached", lazy, 1, "m: vacuous m never reaches TwoBelieve"},
 			{"a bound is left at 0", noTokens, 1, "m: vacuous no step was taken…raise the bound tokens"},
 			{"no property", noProperties, 1, "no property was checked"},
 			{"no initial state", faultyLease{init: func(*leaseSink) {}}.module, 2, "has no initial state"},
@@ -572,11 +572,11 @@ func TestMistakesInLiveness(t *testing.T) {
 		{"Next writes to the state", lock(true, "modifies"), 2, "Next modifies the state"},
 		{"Atoms panics", lock(true, "panics"), 2, "panic in a property of Atoms…p1.at: waiting -> critical"},
 		{"Atoms remembers", lock(false, "remembers"), 2, "the counterexample to EveryoneEnters is not a fair loop that violates the property"},
-		{"a bound is met", lock(true, "bounded"), 2, "no verdict…-within-bounds"},
+		{"a bound is met", lock(true, "bounded"), 3, "no verdict…-within-bounds"},
 	} {
 		s.try(t, "live")
 		s.try(t, "live -model mutex2")
-		if s.code < 2 {
+		if s.code != 2 {
 			s.try(t, "check")
 		}
 	}

@@ -29,6 +29,20 @@ func ValidateLogs(ctx context.Context, model Runnable, logs []conform.Log, o con
 	return conform.Run(ctx, m.LogSubject(), logs, o)
 }
 
+// VerdictOfReplay takes the results of Replay, and returns the verdict on the trace and the same error. The verdict is empty if the
+// request was wrong. Like [ValidateLogs], it serves the command replay and modeltest.Validate.
+func VerdictOfReplay(ctx context.Context, r *Replayed, err error) (conform.Verdict, error) {
+	switch {
+	case err != nil && (errors.Is(err, ErrTooManyStates) || ctx.Err() != nil):
+		return conform.NoVerdict, err
+	case err != nil:
+		return "", err
+	case r.Accepted && len(r.Violated) == 0:
+		return conform.Accepted, nil
+	}
+	return conform.Rejected, nil
+}
+
 func (e erased) LogSubject() conform.Subject {
 	if declare, ok := e.spec.Original.(hasLogSubject); ok {
 		return declare.LogSubject()

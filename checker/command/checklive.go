@@ -3,7 +3,6 @@ package command
 // This file adds the liveness of a model to its check.
 
 import (
-	"errors"
 	"fmt"
 	"io"
 
@@ -16,25 +15,19 @@ import (
 	"github.com/quorate/quorate/checker/report"
 )
 
-// runLiveness checks the liveness that a safe model claims. If a bound or a limit prevents a verdict, it prints why,
-// and the result has the status Limit.
-func (f *runFlags) runLiveness(cmd *cobra.Command, e *gate.Case, claimed *module.Live, safety checker.Options) (*liveness.Result, error) {
-	r, err := e.RunLive(claimed, e.Under(f.variant()), checker.Options{
-		Context: safety.Context, MaxDistinct: safety.MaxDistinct, WithinBounds: f.withinBounds, SkipValidation: f.skipValidation,
+// decide completes a search for safety. If a bound or a limit prevents a verdict on liveness, it prints why.
+func (f *runFlags) decide(cmd *cobra.Command, e *gate.Case, r *checker.Result, safety checker.Options) (*gate.Decision, error) {
+	if f.cluster != nil && f.cluster.Rank() > 0 { // The rest is not shared, and all ranks exit with the verdict of rank 0.
+		return &gate.Decision{Safety: r}, nil
+	}
+	d, err := e.Decide(f.variant(), r, checker.Options{
+		Context: safety.Context, Properties: safety.Properties, MaxDistinct: safety.MaxDistinct,
+		WithinBounds: f.withinBounds, SkipValidation: f.skipValidation,
 	})
-	if _, isBound := errors.AsType[*liveness.LimitError](err); isBound || errors.Is(err, liveness.ErrIncomplete) {
-		fmt.Fprintf(cmd.ErrOrStderr(), "%s: %v\n", f.program.Name, explainLimit(cmd.ErrOrStderr(), err))
-		r = &liveness.Result{Spec: e.Name, Status: checker.Limit, LimitedBy: "a limit on the search for liveness"}
-		if isBound {
-			r.LimitedBy = "a bound that blocks liveness"
-		}
-		return r, nil
+	if err == nil && d.Unsettled != nil {
+		fmt.Fprintf(cmd.ErrOrStderr(), "%s: %v\n", f.program.Name, explainLimit(cmd.ErrOrStderr(), d.Unsettled))
 	}
-	if err != nil {
-		return nil, err
-	}
-	_, err = gate.Confirm(r)
-	return r, err
+	return d, err
 }
 
 // showLiveness reports a safe model whose liveness fails or has no verdict. That result takes the place of the other, so

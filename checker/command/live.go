@@ -30,7 +30,7 @@ func (p *Program) live() *cobra.Command {
 
 A counterexample is a lasso: a path to some state, then a fair cycle that repeats for
 ever. Each model states its assumptions. If a bound blocks a step there is no verdict
-(exit code 2) unless -within-bounds is given, or package model shows that the step is
+(exit code 3) unless -within-bounds is given, or package model shows that the step is
 not fair. A property that no behaviour tests is
 vacuous (exit code 1).
 
@@ -192,8 +192,12 @@ func (p *Program) liveSome(cmd *cobra.Command, f *runFlags, names, properties []
 		live := *l.Live
 		live.Set = slices.Concat(live.Set, set)
 		r, err := l.module.RunLive(&live, f.mutate, checker.Options{Context: Context(cmd), Properties: properties, WithinBounds: f.withinBounds, SkipValidation: f.skipValidation})
-		if err != nil {
-			return explainLimit(cmd.ErrOrStderr(), err)
+		if gate.IsUnsettled(err) {
+			fmt.Fprintf(cmd.ErrOrStderr(), "%s: %v\n", p.Name, explainLimit(cmd.ErrOrStderr(), err))
+			worst = worst.Worse(Limit)
+			continue
+		} else if err != nil {
+			return err
 		}
 		if _, err := gate.Confirm(r); err != nil {
 			return err
@@ -241,7 +245,7 @@ func (p *Program) liveAll(cmd *cobra.Command, f *runFlags, properties []string) 
 	}
 	g := &gate.Gate{Out: cmd.OutOrStdout(), Deep: true, Options: checker.Options{Context: Context(cmd), Workers: f.workers, WithinBounds: f.withinBounds, SkipValidation: f.skipValidation}}
 	if err := g.InTheEnd(p.Modules, true); err != nil {
-		return explainLimit(cmd.ErrOrStderr(), err)
+		return err
 	}
 	return g.Outcome().Err()
 }

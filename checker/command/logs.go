@@ -59,5 +59,7 @@ func (f *runFlags) validateLogs(cmd *cobra.Command, model checker.Runnable, logs
 	if err != nil {
 		return err
 	}
-	return f.output.End(map[conform.Verdict]Verdict{conform.Accepted: Holds, conform.Rejected: Violated, conform.NoVerdict: Limit}[r.Verdict])
+	return f.output.End(exitCodes[r.Verdict])
 }
+
+var exitCodes = map[conform.Verdict]Verdict{conform.Accepted: Holds, conform.Rejected: Violated, conform.NoVerdict: Limit}

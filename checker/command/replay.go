@@ -4,7 +4,6 @@ package command
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
@@ -78,14 +77,14 @@ or violates one, and with 3 if there is no verdict.`,
 			}
 			ctx := Context(cmd)
 			r, err := model.Replay(ctx, trace, limit)
-			if errors.Is(err, ask.ErrTooManyStates) || ctx.Err() != nil && err != nil {
+			verdict, err := ask.VerdictOfReplay(ctx, r, err)
+			if verdict == conform.NoVerdict {
 				fmt.Fprintf(cmd.ErrOrStderr(), "%s: %v\n", p.Name, err)
 				return Limit
-			}
-			if err != nil {
+			} else if err != nil {
 				return fmt.Errorf("%s: %w", args[0], err)
 			}
-			return f.writeReplayed(r)
+			return f.writeReplayed(r, verdict)
 		},
 	}
 	f.output.Register(cmd)
@@ -106,7 +105,7 @@ or violates one, and with 3 if there is no verdict.`,
 	return cmd
 }
 
-func (f *runFlags) writeReplayed(r *ask.Replayed) error {
+func (f *runFlags) writeReplayed(r *ask.Replayed, verdict conform.Verdict) error {
 	var drawn []report.Behaviour
 	if len(r.Trace) > 0 {
 		drawn = append(drawn, r.Behaviour())
@@ -114,8 +113,5 @@ func (f *runFlags) writeReplayed(r *ask.Replayed) error {
 	if err := f.output.show(r, drawn, r.WriteText); err != nil {
 		return err
 	}
-	if r.Accepted && len(r.Violated) == 0 {
-		return f.output.End(Holds)
-	}
-	return f.output.End(Violated)
+	return f.output.End(exitCodes[verdict])
 }

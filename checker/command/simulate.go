@@ -159,6 +159,7 @@ func (f *simulateFlags) choose(cmd *cobra.Command) (e *gate.Case, sample func() 
 }
 
 func (f *simulateFlags) write(e *gate.Case, r *simulate.Result) error {
+	r.Unchecked = e.LivenessProperties(f.variant.variant())
 	if r.Status == report.NoViolation {
 		r.Vacuity = simulationVacuity(r)
 		if r.Vacuity != "" {
@@ -185,8 +186,10 @@ func (f *simulateFlags) write(e *gate.Case, r *simulate.Result) error {
 // simulationVacuity returns why a simulation has checked nothing, or "".
 func simulationVacuity(r *simulate.Result) string {
 	switch {
+	case len(r.Properties) == 0 && len(r.Unchecked) > 0:
+		return "no property was checked, since the model claims only liveness: use the command check"
 	case len(r.Properties) == 0:
-		return "no property was checked: list one in Info.Properties"
+		return gate.NoProperty
 	case r.Behaviours == 0:
 		return "no behaviour was completed: allow more time with -seconds"
 	case r.Steps == 0:

@@ -50,7 +50,7 @@ func moduleOf(build func(*Config) *machine.Definition) *module.Module {
 	}
 	if first.Build() == nil { // New reports a build error later.
 		l.Actions, l.Properties = first.Info().Actions, first.Info().Properties
-		listGuards(l, first.Guards())
+		listGuards(l, addNamedActions(l, first.Guards(), build))
 	}
 	l.New = func(i *instance, bug *string, drop module.Drop) module.Subject {
 		c := Configure(i.constants, *bug)
@@ -78,6 +78,27 @@ func moduleOf(build func(*Config) *machine.Definition) *module.Module {
 		return d.Subject(contract.ActionID(action), guard+1)
 	}
 	return module.Of(l)
+}
+
+// addNamedActions lists the actions that only named models have, so that one of those must take each. It extends and returns the
+// guards of all actions.
+func addNamedActions(l *module.Listing[instance, string], guards [][]string, build func(*Config) *machine.Definition) [][]string {
+	l.Actions, guards = slices.Clone(l.Actions), slices.Clone(guards)
+	for _, i := range l.Models {
+		if len(i.constants) == 0 {
+			continue
+		}
+		d := build(Configure(i.constants, ""))
+		if d.Build() != nil {
+			continue
+		}
+		for id, name := range d.Info().Actions {
+			if !slices.Contains(l.Actions, name) {
+				l.Actions, guards = append(l.Actions, name), append(guards, d.Guards()[id])
+			}
+		}
+	}
+	return guards
 }
 
 func constant(c contract.Constant) module.Constant[instance] {

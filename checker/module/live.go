@@ -52,7 +52,7 @@ func (m *Module) LiveModels() (list []Live) {
 		if err == nil && s.live == nil {
 			break // all models have the same type
 		}
-		if err == nil && s.ownLiveness && model.Unsafe == "" {
+		if err == nil && s.ownLiveness != nil && model.Unsafe == "" {
 			list = append(list, Live{Name: model.Name, Why: model.Why, Model: model.Name})
 		}
 	}

@@ -75,3 +75,11 @@ func neverHappens(subject string, happened map[string]bool) (watched bool) {
 	}
 	return watched
 }
+
+// Objection returns why some unanswered warnings keep a pass from counting, or "" if there are none.
+func Objection(unanswered []string) string {
+	if len(unanswered) == 0 {
+		return ""
+	}
+	return "no property is violated, but the model has " + Plural(len(unanswered), "unanswered warning")
+}

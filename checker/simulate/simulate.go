@@ -97,6 +97,8 @@ type Result struct {
 	Actions    []report.ActionCount `json:"actions"`
 	Properties []Property           `json:"properties"`
 	Violations []Violation          `json:"violations,omitempty"`
+	// Unchecked names the model's liveness properties, which no finite behaviour can violate. The command sets it.
+	Unchecked []string `json:"unchecked,omitempty"`
 	// Behaviour is the behaviour that Options.Show recorded.
 	Behaviour []report.TraceStep `json:"behaviour,omitempty"`
 

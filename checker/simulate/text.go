@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/checker/internal/explore"
 	"github.com/quorate/quorate/checker/report"
@@ -77,6 +78,9 @@ func (r *Result) counts(p *report.Printer) {
 	p.Line("  %.2f s, %s states checked per second, workers %d", r.Seconds, explore.Round(float64(r.Judged)/max(r.Seconds, 1e-9)), r.Workers)
 	if len(r.Violations) == 0 {
 		p.Line("  a simulation proves nothing about the states that it did not visit: use check, if the model is small enough")
+		if len(r.Unchecked) > 0 {
+			p.Line("  not checked, since they are about liveness: %s", strings.Join(r.Unchecked, ", "))
+		}
 	}
 	// With a behaviour, write only the relevant details.
 	brief := len(r.Violations)+len(r.Behaviour) > 0
