@@ -22,7 +22,9 @@ import (
 // therefore lowers the score, and never raises it.
 type campaign struct {
 	runs []*run
-	try  func(*run, []int) (outcome, error)
+	// overlay is the file that puts the mutations into a build.
+	overlay string
+	try     func(*run, []int) (outcome, error)
 	// caught has the run and its failure, by the mutation's number.
 	caught map[int]string
 	cpu    time.Duration
@@ -124,7 +126,10 @@ func (s selection) sample() (chosen []mutation, of int, err error) {
 	return sample(all, s.seed, s.count), len(all), nil
 }
 
-// measureCaught prints how many mutations of a sample the steps of check-impl catch, and fails if those are fewer than least.
+// testsTitle is the title by which -steps selects the tests of the packages.
+const testsTitle = "the packages' tests"
+
+// measureCaught prints how many mutations of a sample the steps of check-impl or the packages' tests catch, and fails if those are fewer than least.
 func measureCaught(out string, s selection, least int) error {
 	if s.count > mutated.Max {
 		return fmt.Errorf("-mutations %d: want at most %d", s.count, mutated.Max)
@@ -146,7 +151,11 @@ func measureCaught(out string, s selection, least int) error {
 	}
 	fmt.Printf("building %d of %d mutations\n", len(chosen), of)
 	c := &campaign{caught: map[int]string{}, try: func(r *run, numbers []int) (outcome, error) { return r.try(dir, numbers) }}
-	if c.runs, err = buildRuns(dir, slices.DeleteFunc(steps, func(one step) bool { return !s.steps.MatchString(one.title) }), chosen); err != nil {
+	if c.overlay, err = writeMutated(dir, chosen); err != nil {
+		return err
+	}
+	steps = slices.DeleteFunc(steps, func(one step) bool { return !s.steps.MatchString(one.title) })
+	if c.runs, err = buildRuns(dir, steps, c.overlay); err != nil {
 		return err
 	}
 	for _, r := range c.runs {
@@ -159,6 +168,12 @@ func measureCaught(out string, s selection, least int) error {
 	if err := c.search(len(chosen), os.Stdout); err != nil {
 		return err
 	}
+	byRuns := len(c.caught)
+	if s.steps.MatchString(testsTitle) {
+		if err := c.searchTests(dir, chosen, os.Stdout); err != nil {
+			return err
+		}
+	}
 	var list []byte
 	for number, m := range chosen {
 		list = fmt.Appendf(list, "%d %s\n\t%s\n", number, m, c.verdict(number))
@@ -167,7 +182,8 @@ func measureCaught(out string, s selection, least int) error {
 	if err := os.WriteFile(name, list, 0o666); err != nil {
 		return err
 	}
-	fmt.Printf("mutations caught: %d of %d, in %.0f CPU minutes. %s lists them.\n", len(c.caught), len(chosen), c.cpu.Minutes(), name)
+	fmt.Printf("mutations caught: %d of %d, of which %d by check-impl, in %.0f CPU minutes. %s lists them.\n",
+		len(c.caught), len(chosen), byRuns, c.cpu.Minutes(), name)
 	if len(c.caught) < least {
 		return fmt.Errorf("want at least %d: let a run judge the new code", least)
 	}

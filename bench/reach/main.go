@@ -8,14 +8,14 @@
 // The result is a list of work, and no proof: a process that is killed also passes through its error paths.
 //
 // With -mutations, it builds a sample of mechanical mutations into one set of programs (mutations.go), and counts those that
-// make a run fail (caught.go). The goals of -all-met and the benchmarks catch nothing here.
+// make a run fail (caught.go), or else a test of a package with a survivor (tests.go). The goals of -all-met and the benchmarks catch nothing here.
 //
 // Run it in the root of the repository:
 //
 //	go run ./bench/reach                  # all steps
 //	go run ./bench/reach -steps damaged   # those with this in their title; the others keep their last result
 //	go run ./bench/reach -steps '^$'      # none
-//	go run ./bench/reach -mutations 200   # about ten minutes
+//	go run ./bench/reach -mutations 200   # about half an hour
 //	go run ./bench/reach -mutations 1000 -only 'impl/format/.*made false' -steps 'Kafka|settings'
 package main
 

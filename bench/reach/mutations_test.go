@@ -88,3 +88,22 @@ func TestScope(t *testing.T) {
 		assert.DirExists(t, "../../"+dir)
 	}
 }
+
+// A test that has not begun, or only waits for its turn, is neither passed nor suspected, so the next process runs it.
+func TestReadTests(t *testing.T) {
+	passed, suspects := readTests([]byte(`=== RUN   TestWaits
+=== PAUSE TestWaits
+=== RUN   TestPasses
+=== RUN   TestPasses/part
+--- PASS: TestPasses (0.00s)
+    --- PASS: TestPasses/part (0.00s)
+=== RUN   TestFails
+--- FAIL: TestFails (0.10s)
+=== RUN   TestHangs
+=== PAUSE TestHangs
+=== CONT  TestHangs
+panic: test timed out after 1m30s
+`))
+	require.Equal(t, []string{"TestPasses"}, passed)
+	require.Equal(t, []string{"TestFails", "TestHangs"}, suspects)
+}

@@ -18,13 +18,15 @@ import (
 	"github.com/quorate/quorate/internal/shared/overlay"
 )
 
-// run is a part of check-impl that can fail by itself: one seed of a simulation, or the tests of a package.
+// run is something that can fail by itself: one seed of a simulation, the tests of a step of check-impl, or one other test.
 type run struct {
 	title   string
 	command string // for the shell, with the directory of the mutated programs in $BUILD
 	// cpu and affected are measured without an active mutation. A mutation that is not in affected cannot change the run.
 	cpu      time.Duration
 	affected map[int]bool
+	// mayBeFlaky is set if the run may use real clocks. It must then fail twice.
+	mayBeFlaky bool
 }
 
 var (
@@ -36,21 +38,22 @@ var (
 	forTestProgram = strings.NewReplacer(" -vet=off", "", " -", " -test.")
 )
 
-// buildRuns builds the programs of some steps with a sample of mutations, and divides the steps into runs.
-func buildRuns(dir string, steps []step, sample []mutation) (runs []*run, err error) {
+// writeMutated writes the source with a sample of mutations to a directory, and returns the file for the flag -overlay.
+func writeMutated(dir string, sample []mutation) (edits string, err error) {
 	files := overlay.Files{}
 	for _, m := range sample {
 		if err := files.Load(".", m.file); err != nil {
-			return nil, err
+			return "", err
 		}
 	}
 	for file, source := range files {
 		files[file] = instrument(file, source, sample)
 	}
-	edits, err := files.Write(".", dir)
-	if err != nil {
-		return nil, err
-	}
+	return files.Write(".", dir)
+}
+
+// buildRuns builds the programs of some steps with an overlay, and divides the steps into runs.
+func buildRuns(dir string, steps []step, edits string) (runs []*run, err error) {
 	if err := goCommand("build", "-overlay", edits, "-o", filepath.Join(dir, "tracegen"), "./cmd/tracegen"); err != nil {
 		return nil, err
 	}
@@ -90,6 +93,7 @@ type outcome struct {
 	// failure is a line of the output, or "" if the run has passed.
 	failure string
 	cpu     time.Duration
+	output  []byte
 }
 
 var failureLine = regexp.MustCompile(`(?m)^\s*(tracegen: |panic: |fatal error: |--- FAIL).{0,160}`)
@@ -108,12 +112,14 @@ func (r *run) perform(dir, variable string, limit time.Duration) (outcome, error
 	if err != nil && !errors.As(err, new(*exec.ExitError)) {
 		return outcome{}, err
 	}
-	o := outcome{cpu: shell.ProcessState.UserTime() + shell.ProcessState.SystemTime()}
+	o := outcome{cpu: shell.ProcessState.UserTime() + shell.ProcessState.SystemTime(), output: output}
 	if err != nil {
 		o.failure = fmt.Sprintf("%v: %s", err, strings.TrimSpace(string(failureLine.Find(output))))
 	}
 	return o, nil
 }
+
+var errFailsUnmutated = errors.New("fails without a mutation")
 
 // measure performs r without an active mutation.
 func (r *run) measure(dir string) error {
@@ -126,7 +132,7 @@ func (r *run) measure(dir string) error {
 		return err
 	}
 	if o.failure != "" {
-		return fmt.Errorf("%s fails without a mutation: %s", r.title, o.failure)
+		return fmt.Errorf("%s %w: %s", r.title, errFailsUnmutated, o.failure)
 	}
 	numbers, err := os.ReadFile(log)
 	r.cpu, r.affected = o.cpu, map[int]bool{}
@@ -139,5 +145,12 @@ func (r *run) measure(dir string) error {
 
 // try performs r with some mutations. A process that takes five times as long as without them, and 5 s more, counts as hung.
 func (r *run) try(dir string, numbers []int) (outcome, error) {
-	return r.perform(dir, mutated.OnVariable+"="+strings.Trim(fmt.Sprint(numbers), "[]"), 5*r.cpu+5*time.Second)
+	limit := 5*r.cpu + 5*time.Second
+	first, err := r.perform(dir, activating(numbers), limit)
+	if err != nil || first.failure == "" || !r.mayBeFlaky || len(numbers) > 1 {
+		return first, err
+	}
+	second, err := r.perform(dir, activating(numbers), limit)
+	second.cpu += first.cpu
+	return second, err
 }

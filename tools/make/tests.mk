@@ -58,7 +58,7 @@ endif
 
 # An edit of the source replaces some mutations of the sample, and runs vary. So the least number is ten below the 88 of seed 1.
 CAUGHTFLAGS ?= -least 78
-caught: ## Count how many of 200 mechanical mutations the runs of make check-impl catch, in ten minutes (CAUGHTFLAGS='-seed 3')
+caught: ## Count how many of 200 mechanical mutations make check-impl and the packages' tests catch, in half an hour (CAUGHTFLAGS='-seed 3')
 	go run ./bench/reach -mutations 200 $(CAUGHTFLAGS)
 
 five: ## Validate one real run covering election, commit, bootstrap, snapshot and cluster-id discovery
