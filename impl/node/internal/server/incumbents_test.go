@@ -45,6 +45,7 @@ func TestCopyOfADistantStaticLeaderIsRefused(t *testing.T) {
 // address is the home of a voter. It drops all packets while it has no process.
 type address struct {
 	process wire.Process
+	trip    time.Duration // of the link
 	busy    time.Duration // how long the process takes to respond, after its host has accepted the connection
 }
 
@@ -52,11 +53,11 @@ func (*address) Home(wire.Process) Home     { return Home{Addr: "home:1"} }
 func (*address) Moved(wire.Process, string) {}
 
 func (a *address) ProcessAt(ctx context.Context, _ string, toConnect time.Duration) wire.Process {
-	delay := a.busy
-	if a.process.Run == 0 {
-		delay = toConnect
+	if a.process.Run == 0 || a.trip > toConnect {
+		host.Sleep(ctx, toConnect)
+		return wire.Process{}
 	}
-	if host.Sleep(ctx, delay) != nil {
+	if host.Sleep(ctx, 2*a.trip+a.busy) != nil {
 		return wire.Process{}
 	}
 	return a.process
@@ -64,7 +65,7 @@ func (a *address) ProcessAt(ctx context.Context, _ string, toConnect time.Durati
 
 // Only the restart of a process that was seen to end is spared the wait for a silent address, and no copy gains from that.
 func TestWaitAfterTheLastConnection(t *testing.T) {
-	const brief, busy = 250 * time.Millisecond, 200 * time.Millisecond
+	const brief, busy, far = 250 * time.Millisecond, 200 * time.Millisecond, 20 * time.Millisecond
 	process := func(run uint64, addr string) wire.Process {
 		return wire.Process{ID: 1, Replica: 7, Run: run, Addr: addr}
 	}
@@ -72,7 +73,7 @@ func TestWaitAfterTheLastConnection(t *testing.T) {
 	for name, row := range map[string]struct {
 		// These are at the address when the first process's last connection has ended, and when the newcomer connects.
 		afterwards, later wire.Process
-		pause             time.Duration
+		pause, trip       time.Duration
 		newcomerAddr      string
 		wait              time.Duration
 		code              core.ErrorCode
@@ -82,14 +83,20 @@ func TestWaitAfterTheLastConnection(t *testing.T) {
 		"another address":                       {newcomerAddr: "other:1", wait: brief},
 		"the first had only closed connections": {newcomerAddr: "home:1", afterwards: first, wait: brief},
 		"a clone of a busy, restarted original": {newcomerAddr: "home:1", later: restarted, wait: busy, code: wire.OtherProcessResponds},
+		"a distant restart":                     {newcomerAddr: "home:1", trip: far, wait: 2 * far},
+		"a clone of a distant, restarted original": {
+			newcomerAddr: "home:1", later: restarted, trip: far, wait: 2*far + busy, code: wire.OtherProcessResponds,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				home := &address{process: row.afterwards, busy: busy}
+				home := &address{process: first, trip: row.trip}
 				s := &Server{cfg: Config{Replicas: home, FetchTimeout: 8 * brief}}
 				s.incumbents.byReplica = map[uint64]*incumbent{}
+				s.judge(t.Context(), first)
 				conn := &Conn{s: s}
 				s.incumbents.add(conn, first)
+				home.process, home.busy = row.afterwards, busy
 				require.True(t, s.incumbents.remove(conn))
 				s.checkGone(t.Context(), conn.incumbent)
 				time.Sleep(row.pause)
