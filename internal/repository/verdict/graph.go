@@ -38,7 +38,7 @@ type node struct {
 // dependencies are those of the test files of a package, or of its other files.
 type dependencies struct {
 	imports  []string // directories
-	embedded []string // files
+	embedded []string // the patterns of go:embed, which also match a file that was deleted
 	named    []string // whatever a string literal may name; most such paths do not exist
 }
 
@@ -55,7 +55,7 @@ func loadGraph(root string) (graph, error) {
 	}
 	g, prefix := graph{}, "" // the import path of the root, with which those of all modules begin
 	for _, module := range modules {
-		const mode = packages.NeedName | packages.NeedFiles | packages.NeedImports | packages.NeedEmbedFiles |
+		const mode = packages.NeedName | packages.NeedFiles | packages.NeedImports | packages.NeedEmbedPatterns |
 			packages.NeedModule | packages.NeedForTest
 		config := &packages.Config{Mode: mode, Dir: filepath.Join(root, module), Tests: true, BuildFlags: []string{"-tags=" + buildTags}}
 		loaded, err := packages.Load(config, "./...")
@@ -111,8 +111,8 @@ func (n *node) add(p *packages.Package, prefix string, relative func(string) str
 			deps.imports = append(deps.imports, dir)
 		}
 	}
-	for _, file := range p.EmbedFiles {
-		deps.embedded = append(deps.embedded, relative(file))
+	for _, pattern := range p.EmbedPatterns {
+		deps.embedded = append(deps.embedded, strings.Replace(relative(pattern), "all:", "", 1))
 	}
 	var literals []string
 	for _, file := range p.GoFiles {
@@ -183,6 +183,18 @@ func namedPaths(dir, prefix string, literals []string) (paths []string) {
 
 func isWithin(name, dir string) bool { return name == dir || strings.HasPrefix(name, dir+"/") }
 
+// matchesAny reports whether one of some patterns matches a file, or a folder that has it.
+func matchesAny(patterns []string, file string) bool {
+	for name := file; name != "."; name = path.Dir(name) {
+		for _, pattern := range patterns {
+			if matches, _ := path.Match(pattern, name); matches {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // effect is what a change does to the packages. Each field is a set of directories.
 type effect struct {
 	edited map[string]bool // one of their own Go files has changed
@@ -201,7 +213,7 @@ func (g graph) effectOf(changed []string) effect {
 	g.addImporters(e.code)
 
 	// A package may build a program for the tests of others, so this spreads through imports too.
-	isAffectedProgram := func(dir string) bool { return e.code[dir] && g[dir].isProgram }
+	isAffectedProgram := func(dir string) bool { return e.code[dir] && (g[dir] == nil || g[dir].isProgram) }
 	builders := map[string]bool{}
 	for dir, n := range g {
 		builders[dir] = slices.ContainsFunc(n.code.named, isAffectedProgram)
@@ -219,7 +231,7 @@ func (g graph) effectOf(changed []string) effect {
 func (g graph) addDirect(e effect, file string) {
 	dir, base := path.Dir(file), path.Base(file)
 	isSource := slices.Contains([]string{".go", ".s", ".c", ".h"}, path.Ext(file))
-	if isSource && g[dir] != nil {
+	if isSource { // even if the package is gone, since others may still import it
 		e.edited[dir] = true
 		e.code[dir] = e.code[dir] || !strings.HasSuffix(file, "_test.go")
 	}
@@ -232,10 +244,11 @@ func (g graph) addDirect(e effect, file string) {
 	}
 	for dir, n := range g {
 		changesModule := (base == "go.mod" || base == "go.sum") && (path.Dir(file) == "." || path.Dir(file) == n.module)
-		if changesModule || slices.Contains(n.code.embedded, file) {
+		if changesModule || matchesAny(n.code.embedded, file) {
 			e.code[dir] = true
 		}
-		if slices.ContainsFunc(slices.Concat(n.code.named, n.tests.named, n.tests.embedded), func(name string) bool { return isWithin(file, name) }) {
+		isNamed := slices.ContainsFunc(slices.Concat(n.code.named, n.tests.named), func(name string) bool { return isWithin(file, name) })
+		if isNamed || matchesAny(n.tests.embedded, file) {
 			e.tests[dir] = true
 		}
 	}

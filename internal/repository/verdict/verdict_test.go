@@ -29,7 +29,7 @@ func write(t *testing.T, files map[string]string) string {
 func TestEffect(t *testing.T) {
 	g, err := loadGraph(write(t, map[string]string{
 		"go.mod":              "module m\ngo 1.27",
-		"low/low.go":          "package low\nimport _ \"embed\"\n//go:embed table.txt\nvar table string",
+		"low/low.go":          "package low\nimport _ \"embed\"\n//go:embed *.txt\nvar table string",
 		"low/table.txt":       "",
 		"high/high.go":        `package high; import _ "m/low"`,
 		"cmd/tool/main.go":    `package main; import _ "m/high"`,
@@ -37,7 +37,7 @@ func TestEffect(t *testing.T) {
 		"builds/b_test.go":    `package builds; import _ "m/helper"`,
 		"external/e.go":       `package external`,
 		"external/e_test.go":  `package external_test; import _ "m/high"`,
-		"above/above.go":      `package above; import _ "m/external"`,
+		"above/above.go":      `package above; import (_ "m/external"; _ "m/deleted")`,
 		"reads/reads_test.go": `package reads; const page, root, folder = "../docs/page.md", "..", "samples"`,
 		"other/go.mod":        "module m/other\ngo 1.27\nrequire m v0.0.0\nreplace m => ../",
 		"other/other.go":      `package other; import _ "m/low"`,
@@ -51,6 +51,8 @@ func TestEffect(t *testing.T) {
 		"low/low.go":           "builds cmd/tool external helper high low other", // not above: only tests of external import high
 		"low/table.txt":        "builds cmd/tool external helper high low other",
 		"high/deleted.go":      "builds cmd/tool external helper high",
+		"low/deleted.txt":      "builds cmd/tool external helper high low other",
+		"deleted/deleted.go":   "above",
 		"low/low_test.go":      "low",
 		"low/testdata/x/in.go": "low",
 		"docs/page.md":         "reads",
@@ -78,6 +80,12 @@ func TestPlan(t *testing.T) {
 		{"docs/findings.md", "./internal/repository ./internal/kafkalogs/diagnosis", "staticcheck check-spec check-impl prove ./impl/core"},
 		{"internal/doctor/doctor.go", "staticcheck ./internal/doctor ./cmd/quorate", "check-spec check-impl prove ./impl/core"},
 		{"impl/core/commit.go", "stale-faults check-impl ./impl/node ./cmd/kraftd/scenarios MODULES=examples/bolt", "check-spec prove ./checker/model"},
+		{"cmd/quorate/trace.go", "check-impl", "check-spec prove"},
+		{"cmd/quorate/proveplan.go", "prove", "check-spec check-impl"},
+		{"cmd/quorate/width_other.go", "systems", "check-spec check-impl"},
+		{"internal/interop/testdata/planted-faults.json", "stale-faults", "check-impl"},
+		{"tools/api/main.go", "api", "check-impl"},
+		{"examples/bolt/go.mod", "govulncheck MODULES=examples/bolt", "check-spec check-impl"},
 		{"spec/kraft/commit.go", "check-spec check-impl prove ./traces", "./checker/model ./impl/log"},
 	} {
 		var words []string
