@@ -24,25 +24,23 @@ type report struct {
 		Package struct {
 			Name string `json:"name"`
 		} `json:"package"`
-		Ranges []struct {
-			Events []struct {
-				Fixed string `json:"fixed"`
-			} `json:"events"`
-		} `json:"ranges"`
 	} `json:"affected"`
 }
 
+// moduleVuln names a report about a module. It omits the optional version of the fix, so that govulncheck reads the report
+// and compares its ranges itself.
 type moduleVuln struct {
 	ID       string    `json:"id"`
 	Modified time.Time `json:"modified"`
-	Fixed    string    `json:"fixed,omitempty"`
 }
 
+// module is an entry of index/modules.json.
 type module struct {
 	Path  string       `json:"path"`
 	Vulns []moduleVuln `json:"vulns"`
 }
 
+// vuln is an entry of index/vulns.json.
 type vuln struct {
 	ID       string    `json:"id"`
 	Modified time.Time `json:"modified"`
@@ -85,14 +83,8 @@ func run(from, out string) error {
 			newest = r.Modified
 		}
 		for _, a := range r.Affected {
-			fixed := ""
-			for _, g := range a.Ranges {
-				for _, e := range g.Events {
-					fixed = max(fixed, e.Fixed)
-				}
-			}
 			if has := modules[a.Package.Name]; len(has) == 0 || has[len(has)-1].ID != r.ID {
-				modules[a.Package.Name] = append(has, moduleVuln{r.ID, r.Modified, fixed})
+				modules[a.Package.Name] = append(has, moduleVuln{r.ID, r.Modified})
 			}
 		}
 		if err := write(filepath.Join(out, "ID", r.ID+".json"), json.RawMessage(text)); err != nil {
