@@ -2,8 +2,8 @@
 
 package interop
 
-// This file records the cases on which the doctor is scored: real Kafka clusters, each with one random change. It
-// judges nothing. Recording takes long and scoring does not, so TestInjectScore reads the cases from -doctor.dir in a
+// This file records the cases on which the doctor is scored: real Kafka clusters, each with one random change.
+// Recording takes long and scoring does not, so TestInjectScore reads the cases from -doctor.dir in a
 // run of its own.
 
 import (

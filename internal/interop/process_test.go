@@ -2,7 +2,7 @@
 
 package interop
 
-// This file starts and stops the processes of kraftd, of Kafka and of its tools.
+// This file starts and stops the processes of kraftd, of Kafka and of its tools, and fails a test if their logs have errors.
 
 import (
 	"context"

@@ -8,6 +8,7 @@ import (
 	"github.com/quorate/quorate/kafka/records"
 )
 
+// This file replays a committed log, and keeps every state of its brokers, topics and partitions.
 // A state is named by the number of records that lead to it.
 
 // version is a value from some state on. It is nil once the thing is deleted.

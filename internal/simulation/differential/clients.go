@@ -1,6 +1,6 @@
 package differential
 
-// This file generates the requests about clients: their rights and their quotas.
+// This file generates the requests about clients: their ACLs, quotas, SCRAM credentials and delegation tokens.
 
 import (
 	"bytes"

@@ -1,6 +1,7 @@
 package differential
 
-// This file generates the requests that change the features of the cluster.
+// This file generates the requests about the cluster itself: its features, its controllers and its quorum, and envelopes
+// that no broker would send.
 
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"

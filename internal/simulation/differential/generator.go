@@ -1,6 +1,7 @@
 package differential
 
-// This file has the source of one step's requests.
+// This file lists the kinds of steps, and has what their generators share: random choices, the ways to send a request, and
+// the names and ids of things that usually exist.
 
 import (
 	"cmp"

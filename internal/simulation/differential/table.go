@@ -1,6 +1,6 @@
 package differential
 
-// This file counts the compared requests, for the report.
+// This file counts the compared requests for the report, and stores Kafka's outcomes for runs without Kafka.
 
 import (
 	"compress/gzip"

@@ -1,6 +1,6 @@
 package outages
 
-// This file gives the faults of package simcluster their nodes and times, and combines them.
+// This file gives the faults of package simcluster their nodes and times, and combines them with the operator's steps.
 
 import (
 	"context"
@@ -14,8 +14,7 @@ import (
 	"github.com/quorate/quorate/internal/simulation/simhost"
 )
 
-// fault happens to one node. Unless its comment says otherwise, it lasts until the end of the run. This file gives the
-// faults of package simcluster their nodes and times, and combines them with the operator's steps.
+// fault happens to one node. Unless its comment says otherwise, it lasts until the end of the run.
 type fault func(*run, *member)
 
 func untilEnd(f simcluster.Fault) fault {

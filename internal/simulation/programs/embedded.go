@@ -1,6 +1,6 @@
 package programs
 
-// This file chooses the embedded program and the state machine of a job.
+// This file chooses the state machine of a job that runs embedded nodes, and turns their clients' calls into a history.
 
 import (
 	"strings"

@@ -11,8 +11,7 @@ import (
 	"github.com/quorate/quorate/internal/simulation/simhost"
 )
 
-// Fault happens to a node, and lasts for d. It returns at once. Each fault is written once, in this file: random runs,
-// lasting faults, trials and the table of outages only choose its node and its times.
+// Fault happens to a node, and lasts for d. It returns at once.
 type Fault func(n *Node, d time.Duration)
 
 // Together combines faults.

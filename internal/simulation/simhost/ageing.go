@@ -1,7 +1,7 @@
 package simhost
 
-// This file has the errors by which a computer's faults reach its processes, such as a lack of space or of
-// descriptors.
+// This file simulates a lack of space or of descriptors, a wrong clock and bad sectors, and has the error by which a fault
+// reaches a process.
 
 import (
 	"bytes"

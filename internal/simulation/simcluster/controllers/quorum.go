@@ -1,6 +1,6 @@
 package controllers
 
-// This file reads and checks a leader's description of its quorum.
+// This file uses a leader's description of its quorum to tell whether a node has caught up, and to add and remove voters.
 
 import (
 	"errors"

@@ -1,6 +1,7 @@
 package controllers
 
-// This file follows the manual's steps for a backup and a recovery, and requires that no acknowledged write is lost.
+// This file follows the manual's steps for a backup and a recovery. The clients' history then shows any acknowledged write
+// that a recovery has lost.
 
 import (
 	"errors"

@@ -1,6 +1,7 @@
 package controllers
 
-// This file checks requests that a controller must refuse: reads at an isolated node, and bad settings.
+// This file checks requests that a controller must refuse: reads at an isolated node, bad settings, and an unstable
+// metadata.version.
 
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"

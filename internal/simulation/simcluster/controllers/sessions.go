@@ -1,6 +1,6 @@
 package controllers
 
-// This file checks the rules for the sessions of brokers, once the faults have ended.
+// This file checks the rules for the sessions of brokers once the faults have ended, and has the fault that silences a broker.
 
 import (
 	"fmt"
