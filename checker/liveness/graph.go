@@ -1,13 +1,14 @@
 package liveness
 
+// This file has the state graph of a liveness check. An edge stores only a small label, from which the fairness conditions
+// and the other step sets that contain it follow. build.go fills the graph.
+
 import (
-	"bytes"
 	"fmt"
 	"math"
 	"slices"
 
 	"github.com/quorate/quorate/checker/contract"
-	"github.com/quorate/quorate/checker/internal/explore"
 	"github.com/quorate/quorate/checker/internal/store"
 )
 
@@ -15,20 +16,23 @@ import (
 // breadth first; the edges of state s are those from first[s] to first[s+1], in the
 // order in which the specification gives its steps.
 type liveGraph struct {
-	n     int
-	atoms []contract.Atoms
+	n     int              // the number of states
+	atoms []contract.Atoms // by state
 	// enabled holds, for each state, the fairness conditions that have an enabled step.
 	enabled conditionSets
-	bounded []uint16 // index into masks
+	// masks[bounded[s]] has a bit for each bound or budget that limits the steps of state s. Few masks are distinct.
+	bounded []uint16
 	masks   []uint64
-	first   []uint32
-	to      []uint32
+
+	first []uint32 // by state, with one more at the end
+	to    []uint32 // by edge
 	// label is the number of the step's label, with neverBit. A step outside every suffix that leads to a skipped
 	// state also has that bit, and is stored as a self-loop.
-	label  []uint16
-	labels []liveLabel
-	steps  []liveStep // by label
-	ids    map[liveStep]uint16
+	label []uint16
+
+	labels []liveLabel         // by label
+	steps  []liveStep          // by label
+	ids    map[liveStep]uint16 // the inverse of steps
 	// recent caches ids, since hashing a liveStep for the map is slow.
 	recent [1 << recentBits]struct {
 		step  liveStep
@@ -37,8 +41,8 @@ type liveGraph struct {
 	}
 	args uint32 // the parameter bits that any step set tests
 
-	weak, strong conditionSet
-	initials     []uint32 // indexed by the number of the initial state
+	weak, strong conditionSet // the fairness conditions of each kind
+	initials     []uint32     // indexed by the number of the initial state
 }
 
 const (
@@ -62,11 +66,13 @@ type liveLabel struct {
 	fair  []liveFair
 }
 
+// liveFair says that a step satisfies some conditions if its source state has all atoms of when, and none of unless.
 type liveFair struct {
 	conditions   conditionSet
 	when, unless contract.Atoms
 }
 
+// passes and begins together decide whether a step is in a set: passes tests the step itself, and begins its source state.
 func passes(s *contract.StepSet, e liveStep) bool {
 	return (s.Actions == nil || slices.Contains(s.Actions, e.action)) &&
 		(s.Processes == nil || slices.Contains(s.Processes, e.process)) &&
@@ -75,7 +81,7 @@ func passes(s *contract.StepSet, e liveStep) bool {
 
 func begins(s *contract.StepSet, a contract.Atoms) bool { return a&s.When == s.When && a&s.Unless == 0 }
 
-// compile records which parameter bits the step sets test.
+// compile prepares the labels. They keep only the parameter bits that some step set tests, so that there are few.
 func (l *liveRun) compile() {
 	note := func(sets []contract.StepSet) {
 		for _, s := range sets {
@@ -183,230 +189,13 @@ func (g *liveGraph) stepIn(s, e uint32, sets []contract.StepSet) bool {
 	return false
 }
 
+// never reports whether edge e is in no suffix.
 func (g *liveGraph) never(e uint32) bool { return g.label[e]&neverBit != 0 }
-
-// budgeted is implemented by specifications whose states have budget counters.
-type budgeted interface {
-	SpentOf(s explore.State, b contract.Budget) uint8
-}
-
-// liveTable looks up states by fingerprint. It also compares the states if their bytes fully represent them.
-type liveTable struct {
-	run *liveRun
-	// index has the number of a state plus 1 in its low half, and the high half of the fingerprint, so that a lookup
-	// reads only the state that it finds.
-	index []uint64
-	fps   []uint64
-}
-
-// find returns the number of a state, or noNode and the slot in which to insert it.
-func (t *liveTable) find(fp uint64, s explore.State) (place uint64, id uint32) {
-	if 2*t.run.n >= len(t.index) {
-		t.grow()
-	}
-	mask := uint64(len(t.index) - 1)
-	i := fp * store.Spread & mask
-	for ; t.index[i] != 0; i = (i + 1) & mask {
-		if id := uint32(t.index[i]) - 1; t.index[i] == slotOf(fp, id) && t.isState(id, fp, s) {
-			return i, id
-		}
-	}
-	return i, noNode
-}
-
-func slotOf(fp uint64, id uint32) uint64 { return fp&^math.MaxUint32 | uint64(id+1) }
-
-func (t *liveTable) isState(id uint32, fp uint64, s explore.State) bool {
-	if t.run.exact {
-		typ := t.run.spec.Type
-		return bytes.Equal(typ.Bytes(t.run.states.At(int(id))), typ.Bytes(s))
-	}
-	return t.fps[id] == fp
-}
-
-// add assigns a number to a state that find did not find.
-func (t *liveTable) add(place, fp uint64, s explore.State) uint32 {
-	if t.run.n >= maxLive {
-		panic(fmt.Errorf("checker: liveness: more than %d states", maxLive))
-	}
-	id := uint32(t.run.n)
-	t.index[place] = slotOf(fp, id)
-	t.fps = append(t.fps, fp)
-	t.run.states.Append(s)
-	t.run.n++
-	return id
-}
-
-// past reports that no suffix can begin in or after a state with these atoms.
-func (l *liveRun) past(a contract.Atoms) bool {
-	return l.live.Finally.FromEnds && a&l.live.Finally.From != l.live.Finally.From
-}
-
-func (t *liveTable) grow() {
-	t.index = make([]uint64, max(1<<12, 2*len(t.index)))
-	mask := uint64(len(t.index) - 1)
-	for id, fp := range t.fps {
-		i := fp * store.Spread & mask
-		for t.index[i] != 0 {
-			i = (i + 1) & mask
-		}
-		t.index[i] = slotOf(fp, uint32(id))
-	}
-}
-
-// build explores the state graph.
-func (l *liveRun) build(opt *explore.Options) (err error) {
-	if err := explore.CheckSpec(l.spec); err != nil {
-		return err
-	}
-	const pageBits = 12
-	typ := l.spec.Type
-	l.states = store.NewList(typ, pageBits)
-	finger, plain := explore.FingerprintOf(l.spec), explore.CheckPlain(typ)
-	l.exact = plain == nil
-	if opt.Exact && !l.exact {
-		return plain
-	}
-	valid := explore.NewValidator(l.spec, opt)
-	valid.Bits = explore.PropertyBits{} // invariants are not checked
-	var from uint32
-	var expanding explore.State
-	state := typ.New()
-	var evaluating *explore.Successor // the successor whose atoms are being computed
-	defer func() {
-		p := recover()
-		if p == nil {
-			return
-		}
-		at := expanding
-		if evaluating != nil {
-			at = evaluating.State
-		}
-		err = explore.LocateByEdges(explore.AsError(p), l.spec, at, func() (edges []uint32) {
-			if expanding != nil {
-				edges = l.firstPath(from)
-			}
-			if evaluating != nil {
-				edges = append(edges, evaluating.Edge)
-			}
-			return edges
-		})
-	}()
-	var current explore.Successor
-	scratch := typ.New()
-	table := &liveTable{run: l}
-	final := l.live.Finally
-	number := func(c *explore.Successor, wanted func(a contract.Atoms) bool) uint32 {
-		fp := c.Fp
-		if fp == 0 {
-			fp = finger(c.State)
-		}
-		place, id := table.find(fp, c.State)
-		if id == noNode {
-			current = *c
-			typ.Copy(scratch, c.State) // Atoms gets a copy
-			evaluating = &current
-			a := l.spec.Atoms(scratch)
-			evaluating = nil
-			if !wanted(a) {
-				return noNode
-			}
-			l.atoms = append(l.atoms, a)
-			id = table.add(place, fp, c.State)
-		}
-		return id
-	}
-	valid.Init(l.spec.NewSink(func(c explore.Successor) {
-		l.initials = append(l.initials, number(&c, func(contract.Atoms) bool { return true }))
-	}))
-	if len(l.initials) == 0 {
-		return fmt.Errorf("%s has no initial state", l.info.Name)
-	}
-	masks := map[uint64]uint16{}
-	var atoms contract.Atoms
-	var enabled conditionSet
-	sink := l.spec.NewSink(func(c explore.Successor) {
-		label := l.labelOf(c.Process, c.Instance, c.Lost)
-		for i := range l.labels[label].never {
-			if begins(&l.labels[label].never[i], atoms) {
-				label |= neverBit
-				break
-			}
-		}
-		if len(l.to) >= math.MaxUint32 {
-			panic(fmt.Errorf("checker: liveness: more than %d steps", uint32(math.MaxUint32)))
-		}
-		l.to = append(l.to, from)
-		l.label = append(l.label, label)
-		e := len(l.to) - 1
-		never := label&neverBit != 0
-		to := number(&c, func(a contract.Atoms) bool {
-			early := a&final.From == final.From
-			if final.FromEnds && early && atoms&final.From != final.From {
-				panic(fmt.Errorf("checker: liveness: Finally.FromEnds is set, but a step leads from a state without From to a state with From: %s by %s",
-					l.info.StepText(c.Process, c.Instance), l.info.ProcessName(c.Process)))
-			}
-			return !final.FromEnds || early || !never && a&final.Always == final.Always
-		})
-		if to != from {
-			enabled = enabled.or(l.conditionsOfLabel(from, uint32(e)))
-		}
-		if to == noNode || l.past(atoms) && never {
-			l.label[e] |= neverBit // the step leads to a state from which no suffix can begin
-			return
-		}
-		l.to[e] = to
-	})
-	sink.Plain = true
-	ended := explore.ContextOf(opt)
-	depth, endOfLevel := 0, l.n
-	for from = 0; int(from) < l.n; from++ {
-		if int(from) == endOfLevel {
-			depth, endOfLevel = depth+1, l.n
-		}
-		if opt.MaxDistinct > 0 && uint64(l.n) > opt.MaxDistinct || opt.MaxDepth > 0 && depth > opt.MaxDepth {
-			return fmt.Errorf("%s: liveness: %w", l.info.Name, ErrIncomplete)
-		}
-		if from%4096 == 0 && ended.Err() != nil {
-			l.canceled = true
-			return nil
-		}
-		l.first = append(l.first, uint32(len(l.to)))
-		atoms, enabled = l.atoms[from], conditionSet{}
-		sink.Edge, sink.Met = 0, 0
-		typ.Copy(state, l.states.At(int(from)))
-		expanding = state
-		valid.Next(state, sink)
-		l.enabled.add(enabled)
-		mask, ok := masks[sink.Met]
-		if !ok {
-			if len(l.masks) > math.MaxUint16 {
-				panic(fmt.Errorf("checker: liveness: more than %d combinations of bounds", math.MaxUint16))
-			}
-			mask = uint16(len(l.masks))
-			masks[sink.Met] = mask
-			l.masks = append(l.masks, sink.Met)
-		}
-		l.bounded = append(l.bounded, mask)
-	}
-	l.first = append(l.first, uint32(len(l.to)))
-	expanding = nil
-	valid.Finish()
-	return nil
-}
-
-// firstPath returns the successor numbers of the path by which build first reached a state.
-func (l *liveRun) firstPath(s uint32) []uint32 {
-	if i := slices.Index(l.initials, s); i >= 0 {
-		return []uint32{uint32(i)}
-	}
-	e := uint32(slices.Index(l.to, s))
-	parent, _ := slices.BinarySearch(l.first, e+1)
-	return append(l.firstPath(uint32(parent-1)), e-l.first[parent-1])
-}
 
 // bytes returns the memory size of the graph.
 func (l *liveRun) bytes() uint64 {
 	size := uint64(l.states.Cap()) * uint64(l.spec.Type.Size)
-	return size + uint64(l.n)*(8+8+2+4+8+16) + uint64(len(l.to))*6
+	const perState = 8 + 8 + 2 + 4 + 8 + 16 // atoms, enabled, bounded, first, and the table's fingerprint and index
+	const perEdge = 4 + 2                   // to and label
+	return size + uint64(l.n)*perState + uint64(len(l.to))*perEdge
 }

@@ -27,7 +27,7 @@ type numberedState struct {
 func (c *cache) prepareNumbered(state []byte) {
 	s, w := &c.current, c.w
 	c.numbered.encoded = nil
-	allNumbered := len(state) == 2*(1+len(s.nodes)+len(s.messages))
+	allNumbered := len(state) == 2*(1+len(s.nodes)+len(s.messages)) // a part without a number would take more bytes
 	if allNumbered && w.searching && !w.checksSteps && !c.verifying {
 		c.numbered = numberedState{state, s.key(readsNothing), s.frame.frame.order}
 	}
@@ -37,38 +37,32 @@ func (c *cache) prepareNumbered(state []byte) {
 // its index is -1.
 func (c *cache) apply(e *effect, actor, removed int) {
 	from, w := &c.numbered, c.w
-	record := c.monitorChange
-	if from.encoded == nil || e != nil && !e.numbered || record != nil && !record.numbered {
+	monitors := c.monitorChange
+	hasUnnumberedPart := e != nil && !e.numbered || monitors != nil && !monitors.numbered
+	if from.encoded == nil || hasUnnumberedPart {
 		c.applyToParts(e, actor, removed)
 		return
 	}
-	s := &w.step
-	if !w.skipsChecks { // The bounds need a cached verdict, whose key follows from the current one.
-		key, length := from.key, len(c.current.messages)
-		if removed >= 0 {
-			length--
-		}
-		if record != nil {
-			key += record.hashDelta
-		}
-		if e != nil {
-			key, length = key+e.hashDelta, length+len(e.sent)
-			if from.order == value.Set {
-				length -= c.repeated(e.sent)
-			}
-		}
-		v := c.ofBounds.find(key, length)
-		if v == nil || v.bound > 0 && !c.ofProperties.find(key, length).isSafe() {
+
+	step := &w.step
+	if !w.skipsChecks {
+		// The verdict of the bounds must be cached. A state beyond a bound is never stored or checked later, so the cache
+		// must also know that it violates no invariant.
+		key, messages := c.successorKey(e, removed)
+		bounds := c.ofBounds.find(key, messages)
+		if bounds == nil || bounds.bound > 0 && !c.ofProperties.find(key, messages).isSafe() {
 			c.applyToParts(e, actor, removed)
 			return
 		}
-		s.Bound, s.Violated, s.Unsafe = v.bound, (contract.PropSet{}), false
-		if s.Bound > 0 {
-			w.emit(s) // A search does not read its state.
+		step.Bound, step.Violated, step.Unsafe = bounds.bound, (contract.PropSet{}), false
+		if step.Bound > 0 {
+			w.emit(step) // A search does not read its state.
 			return
 		}
 	}
-	head, b := 2*(1+len(c.groupOf)), s.State[:0]
+
+	// Edit a copy of the list. The messages begin at head, after the frame and one node for each actor.
+	head, b := 2*(1+len(c.groupOf)), step.State[:0]
 	if removed < 0 {
 		b = append(b, from.encoded...)
 	} else {
@@ -80,11 +74,31 @@ func (c *cache) apply(e *effect, actor, removed int) {
 			b = c.insertNumber(b, head, m)
 		}
 	}
-	if record != nil {
-		binary.LittleEndian.PutUint16(b, record.next.number)
+	if monitors != nil { // they change the frame
+		binary.LittleEndian.PutUint16(b, monitors.next.number)
 	}
-	s.State = b
-	w.emit(s)
+	step.State = b
+	w.emit(step)
+}
+
+// successorKey returns what selects the cached verdicts of apply's successor: the key of its frame and nodes, and its number
+// of messages. A key is a sum of the parts' hashes, so it follows from the current one.
+func (c *cache) successorKey(e *effect, removed int) (key uint64, messages int) {
+	key, messages = c.numbered.key, len(c.current.messages)
+	if removed >= 0 {
+		messages--
+	}
+	if c.monitorChange != nil {
+		key += c.monitorChange.hashDelta
+	}
+	if e != nil {
+		key += e.hashDelta
+		messages += len(e.sent)
+		if c.numbered.order == value.Set {
+			messages -= c.repeated(e.sent)
+		}
+	}
+	return key, messages
 }
 
 // repeated returns the number of sent messages that a duplicating network already holds. Such a network removes no
@@ -98,7 +112,8 @@ func (c *cache) repeated(sent []*part) (n int) {
 	return n
 }
 
-// insertNumber is like insert, for the numbers of messages from the offset head on.
+// insertNumber adds a message to those from the offset head on. They are sorted by number, so that equal networks have equal
+// encodings. In a queue, the message follows all others of its link. A set holds it only once.
 func (c *cache) insertNumber(b []byte, head int, m *part) []byte {
 	after := m.number // the highest number that precedes the message
 	if c.numbered.order == value.Queues {

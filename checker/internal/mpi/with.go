@@ -2,11 +2,15 @@
 
 package mpi
 
+// This file implements World with an MPI library, through cgo. It waits with non-blocking calls and sleeps, so that an idle
+// rank uses no core.
+
 /*
 #cgo CFLAGS: -std=gnu23
 #include <mpi.h>
 #include <time.h>
 
+// ending is a communicator for await_all alone, since other ranks may be in an exchange at that time.
 static MPI_Comm ending;
 
 static bool start(int *rank, int *size) {
@@ -19,7 +23,8 @@ static bool start(int *rank, int *size) {
 }
 
 // await polls a request, with pauses that double up to a limit. MPI's blocking calls spin, which
-// takes a core from ranks that are still working on the same machine.
+// takes a core from ranks that are still working on the same machine. It tests several times between
+// two pauses, whose limit is in nanoseconds. It returns false after the given seconds, unless those are 0.
 static bool await(MPI_Request *request, int tests, long longest_pause, double seconds) {
 	struct timespec pause = {0, 20000};
 	double began = MPI_Wtime();
@@ -68,8 +73,10 @@ import (
 	"unsafe"
 )
 
+// world is this process as a rank of MPI_COMM_WORLD.
 type world struct {
-	rank, size     C.int
+	rank, size C.int
+	// sent and received hold the messages of one exchange end to end, in the order of the ranks. The next one reuses them.
 	sent, received []byte
 }
 
@@ -86,9 +93,12 @@ func Start() (World, error) {
 func (w *world) Rank() int { return int(w.rank) }
 func (w *world) Size() int { return int(w.size) }
 
+// Exchange takes two steps, since MPI must know the size of each message that it receives: first the sizes, then the bytes.
+// Sizes and positions are C ints, which limits their sums.
 func (w *world) Exchange(send [][]byte) ([][]byte, error) {
 	ints := func() []C.int { return make([]C.int, w.size) }
-	sendSizes, sendAt, receiveSizes, receiveAt := ints(), ints(), ints(), ints()
+	sendSizes, sendAt := ints(), ints() // by rank: the length of its message, and its position in w.sent
+	receiveSizes, receiveAt := ints(), ints()
 	w.sent = w.sent[:0]
 	for to, b := range send {
 		if to == w.Rank() {
@@ -100,6 +110,7 @@ func (w *world) Exchange(send [][]byte) ([][]byte, error) {
 			return nil, errTooLarge
 		}
 	}
+
 	C.exchange_sizes(&sendSizes[0], &receiveSizes[0])
 	total := 0
 	for from, n := range receiveSizes {
@@ -108,8 +119,12 @@ func (w *world) Exchange(send [][]byte) ([][]byte, error) {
 			return nil, errTooLarge
 		}
 	}
-	w.sent, w.received = slices.Grow(w.sent, 1), slices.Grow(w.received[:0], total+1)[:total]
+
+	// The spare byte gives each buffer an address of its own, even if it is empty.
+	w.sent = slices.Grow(w.sent, 1)
+	w.received = slices.Grow(w.received[:0], total+1)[:total]
 	C.exchange(unsafe.Pointer(unsafe.SliceData(w.sent)), &sendSizes[0], &sendAt[0], unsafe.Pointer(unsafe.SliceData(w.received)), &receiveSizes[0], &receiveAt[0])
+
 	received := make([][]byte, w.size)
 	for from := range received {
 		received[from] = w.received[receiveAt[from]:][:receiveSizes[from]]

@@ -12,9 +12,9 @@ import (
 // assembler, so that a stack trace stays with its message.
 type streams struct {
 	file     *File
-	see      func(*Entry)
+	see      func(*Entry) // gets each complete entry
 	bySource map[string]*assembler
-	all      []*assembler
+	all      []*assembler // those of bySource, in the order of their first lines
 	// current took the previous line. It also takes a line that names no source.
 	current *assembler
 }
@@ -22,6 +22,7 @@ type streams struct {
 // maxSources bounds the processes of a file. Later ones share a stream.
 const maxSources = 1000
 
+// add passes a line to the stream of its source, which is "" if the line names none.
 func (s *streams) add(source string, n numbered) {
 	if s.current == nil || source != "" && source != s.current.source {
 		s.current = s.stream(source)
@@ -29,6 +30,7 @@ func (s *streams) add(source string, n numbered) {
 	s.current.add(n)
 }
 
+// stream returns the assembler of a source, which it creates if necessary.
 func (s *streams) stream(source string) *assembler {
 	if s.bySource[source] == nil && len(s.all) >= maxSources {
 		source = ""
@@ -42,12 +44,12 @@ func (s *streams) stream(source string) *assembler {
 
 // end flushes all streams, and reports whether the newest entries came first.
 func (s *streams) end() (backward bool) {
-	turns := 0
+	netDecreases := 0 // how much more often the dates have decreased than increased
 	for _, a := range s.all {
 		a.end()
-		turns += a.turns
+		netDecreases += a.turns
 	}
-	return turns > 0
+	return netDecreases > 0
 }
 
 // sourceFields are the names under which collectors and exports give the origin of a line.
@@ -56,7 +58,7 @@ var sourceFields = []string{"pod", "pod_name", "container", "container_name", "C
 // cutSource returns the container, pod or service that a collector has named in a line, or "". rest is the line without
 // that name, if it is a prefix.
 func (s *streams) cutSource(line string) (source, rest string) {
-	if strings.HasPrefix(line, "\x1b") {
+	if strings.HasPrefix(line, "\x1b") { // docker compose colours the name
 		line = plain(line)
 	}
 	head := line[:min(len(line), 2*longestMark)]
@@ -65,18 +67,22 @@ func (s *streams) cutSource(line string) (source, rest string) {
 		if source, rest, found := strings.Cut(line, "] "); found {
 			return source, rest
 		}
-	case strings.HasPrefix(line, `{"`):
+	case strings.HasPrefix(line, `{"`): // a collector's JSON
 		return objectSource(line), line
 	case line == "", line[0] == '[', line[0] == '\t': // the usual lines of a plain log
 	default:
+		// docker compose prints "name  | text".
 		name, _, found := strings.Cut(head, "|")
 		if trimmed := strings.TrimRight(name, " "); found && trimmed != name && isContainerName(trimmed) {
 			return trimmed, strings.TrimPrefix(line[len(name)+1:], " ")
 		}
-		// Such words are a prefix only if a date has followed them once.
-		if m := namePrefix.FindStringSubmatch(head); m != nil && (m[2] != "" || s.bySource[m[1]] != nil) {
-			return m[1], line[len(m[1]):]
+		// Any text may begin with such words, so they are a prefix only if a date follows them, or has done so before.
+		if m := namePrefix.FindStringSubmatch(head); m != nil {
+			if prefix, date := m[1], m[2]; date != "" || s.bySource[prefix] != nil {
+				return prefix, line[len(prefix):]
+			}
 		}
+		// With a level in it, the match would be the header of the program's own line.
 		if m := syslogPrefix.FindStringSubmatch(head); m != nil && !hasLevel(m[0]) {
 			return m[1], line
 		}
@@ -118,11 +124,12 @@ func firstString(text string) string {
 	return text
 }
 
+// isContainerName tells a name from a date or a level, which some layouts also put before a bar. It begins with no digit,
+// dot or hyphen.
 func isContainerName(name string) bool {
-	other := func(r rune) bool {
-		return !strings.ContainsRune("abcdefghijklmnopqrstuvwxyz0123456789_.-@", r|0x20) && r != '_' && r != '@'
-	}
-	return name != "" && name[0] > '9' && !strings.ContainsFunc(name, other) && levelOf(name) == ""
+	const first = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ_@"
+	const later = first + "0123456789.-"
+	return name != "" && strings.Contains(first, name[:1]) && strings.Trim(name, later) == "" && levelOf(name) == ""
 }
 
 // journalSource returns the host and the unit in "Jan 02 03:04:05 host unit[812]: text", or "".

@@ -1,6 +1,7 @@
 package simhost
 
-// This file simulates listening, dialing and accepting.
+// This file simulates listening, dialing and accepting. As in a kernel, a connection is complete once it is in a listener's
+// backlog, even if that process is paused or never accepts it.
 
 import (
 	"context"
@@ -21,7 +22,7 @@ const (
 	firstEphemeral = 1 << 15
 )
 
-// listener is a bound port, with the connections that are not accepted yet.
+// listener is a bound port, with the connections that are not accepted yet. The world's lock guards it.
 type listener struct {
 	owner     *Process
 	addr      netip.AddrPort
@@ -39,6 +40,7 @@ func splitAddr(addr string) (name string, port uint16, err error) {
 	return name, uint16(number), err
 }
 
+// ephemeralPort returns the next of the ports from firstEphemeral on, in a cycle.
 func (c *Computer) ephemeralPort() uint16 {
 	c.lastPort++
 	return firstEphemeral | c.lastPort
@@ -67,6 +69,7 @@ func (p *Process) listen(addr string) (host.Listener, error) {
 	return l, nil
 }
 
+// canListen returns an error if the port of addr is in use, and binds nothing.
 func (p *Process) canListen(addr string) error {
 	_, port, err := splitAddr(addr)
 	p.w.mu.Lock()
@@ -117,28 +120,30 @@ func (l *listener) Close() error {
 	return nil
 }
 
+// dial resolves a name, and tries to connect until it gets an answer or ctx ends. The first answer takes a round trip, even
+// that of a failed lookup. A silent address is tried again after each synRetry, without another lookup.
 func (p *Process) dial(ctx context.Context, _, addr string) (net.Conn, error) {
 	name, port, err := splitAddr(addr)
 	if err != nil {
 		return nil, err
 	}
-	ips, unknown := p.lookup(ctx, name)
+	ips, lookupErr := p.lookup(ctx, name)
 	p.w.mu.Lock()
 	p.work.Dials++
 	var to *Computer
-	if unknown == nil {
+	if lookupErr == nil {
 		to = p.w.computers[ips[0]]
 	}
-	wait := 2 * p.computer.drawLatency(to)
+	roundTrip := 2 * p.computer.drawLatency(to)
 	p.w.mu.Unlock()
-	for ; ; wait = synRetry {
+	for wait := roundTrip; ; wait = synRetry {
 		select {
 		case <-time.After(wait):
 		case <-ctx.Done():
 			return nil, socketError("dial", ctx.Err())
 		}
-		if unknown != nil {
-			return nil, socketError("dial", unknown)
+		if lookupErr != nil {
+			return nil, socketError("dial", lookupErr)
 		}
 		if conn, err := p.connect(netip.AddrPortFrom(ips[0], port)); conn != nil || err != nil {
 			return conn, err
@@ -161,10 +166,10 @@ func (p *Process) connect(addr netip.AddrPort) (net.Conn, error) {
 	if addr.Addr().IsLoopback() {
 		to = from
 	}
-	if to == nil || to.has(off) {
+	if to == nil || to.has(off) { // no computer is there to refuse
 		return nil, nil
 	}
-	if pending(from.cutUntil[to]) || pending(to.cutUntil[from]) {
+	if pending(from.cutUntil[to]) || pending(to.cutUntil[from]) { // the handshake needs both directions
 		return nil, nil
 	}
 	l := to.listeners[addr.Port()]
@@ -175,7 +180,7 @@ func (p *Process) connect(addr netip.AddrPort) (net.Conn, error) {
 		return nil, socketError("dial", syscall.EHOSTUNREACH)
 	case filter == Refuse || l == nil && !to.network.Proxy:
 		return nil, socketError("dial", syscall.ECONNREFUSED)
-	case l == nil:
+	case l == nil: // The proxy accepts, finds no process behind it, and closes the connection.
 		client, proxy := p.pair(&Process{w: p.w, computer: to}, addr)
 		proxy.close()
 		return client, nil
@@ -196,6 +201,7 @@ func (p *Process) pair(to *Process, addr netip.AddrPort) (client, server *conn) 
 	client, server = p.newConn(netip.AddrPortFrom(source, from.ephemeralPort())), to.newConn(addr)
 	client.peer, server.peer, client.dialed = server, client, true
 	client.usedAt, client.sendsUntil = time.Now(), time.Now()
+	// The first data wait for any further handshakes, each of which crosses the link twice.
 	for range 2 * from.network.HandshakeTrips {
 		client.sendsUntil = client.sendsUntil.Add(from.drawLatency(to.computer))
 	}
