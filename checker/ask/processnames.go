@@ -1,6 +1,7 @@
 package ask
 
 import (
+	"fmt"
 	"reflect"
 	"regexp"
 	"slices"
@@ -61,6 +62,7 @@ func (p *processNames) Visit(node *ast.Node) {
 }
 
 // lettersOf is the function that turns a string into the list of its letters. It leaves other values alone.
+// Its second argument, if any, is the literal that is sought. That must name a process, since the answer would otherwise always be no.
 const lettersOf = "lettersOf"
 
 // letterSets returns the options that make the operator in accept a string, if each process is named by one letter.
@@ -69,10 +71,15 @@ func letterSets(info *contract.Info) []expr.Option {
 		return nil
 	}
 	return []expr.Option{expr.Patch(inLetters{}), expr.Function(lettersOf, func(values ...any) (any, error) {
-		if text, ok := values[0].(string); ok {
-			return strings.Split(text, ""), nil
+		text, ok := values[0].(string)
+		if !ok {
+			return values[0], nil
 		}
-		return values[0], nil
+		if len(values) > 1 && !slices.Contains(info.Processes, values[1].(string)) {
+			return nil, fmt.Errorf("%q is none of %s: in a string, the operator in looks for one process, and contains for any text",
+				values[1], strings.Join(info.Processes, ", "))
+		}
+		return strings.Split(text, ""), nil
 	})}
 }
 
@@ -85,6 +92,10 @@ func (inLetters) Visit(node *ast.Node) {
 		return
 	}
 	if t := n.Right.Type(); t == nil || t.Kind() == reflect.String || t.Kind() == reflect.Interface {
-		n.Right = &ast.CallNode{Callee: &ast.IdentifierNode{Value: lettersOf}, Arguments: []ast.Node{n.Right}}
+		arguments := []ast.Node{n.Right}
+		if sought, isLiteral := n.Left.(*ast.StringNode); isLiteral {
+			arguments = append(arguments, &ast.StringNode{Value: sought.Value})
+		}
+		n.Right = &ast.CallNode{Callee: &ast.IdentifierNode{Value: lettersOf}, Arguments: arguments}
 	}
 }

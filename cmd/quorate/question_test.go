@@ -18,6 +18,8 @@ func TestFindNeedsNoModel(t *testing.T) {
 		{[]string{"-model", "unbounded", `was.B.epoch == 1 && changed("B.epoch") && any(messages, .kind == "Vote")`}, exitHolds, "a long walk: found"},
 		{[]string{"-module", "examples/lease", "false"}, exitViolated, "not found, which does not prove that it cannot happen\n  exhausted 1 small model"},
 		{[]string{`any(replicas, .rol == 1)`}, exitUsage, "no field rol"},
+		{[]string{"-model", "one-voter", `"AB" in A.voters`}, exitUsage, `"AB" is none of A, B, C`},
+		{[]string{"-model", "one-voter", `"a" in A.granted`}, exitUsage, `"a" is none of A, B, C`},
 		{[]string{"-exact", "true"}, exitUsage, "-exact applies to the search of one model"},
 		{[]string{"-module", "elction", "true"}, exitUsage, `did you mean "election"`},
 		{[]string{"-model", "comit", "true"}, exitUsage, "The command models lists the names"},
