@@ -126,3 +126,14 @@ func TestGuaranteeOfAllReplicas(t *testing.T) {
 		assert.Equal(t, want, monitor.Step(&move, &runner.Cut{Replicas: []*kraft.Replica{&a, &b}}).And(guarantee).Any())
 	}
 }
+
+// A question about the protocol's own messages would otherwise be answered for a draft that also sends them.
+func TestWordsThatNameADraft(t *testing.T) {
+	declareDraft(t)
+	runner.ActionTable[draftAction] = runner.ActionTable[kraft.ActionSendVoteRequest]
+	assert.True(t, system.MentionsDraft([]string{draftAction.String()}))
+	assert.False(t, system.MentionsDraft([]string{"Vote"}))
+
+	runner.Drafts[0].Actions = []kraft.ActionID{kraft.ActionSendVoteRequest}
+	assert.True(t, system.MentionsDraft([]string{"Vote"}))
+}

@@ -53,11 +53,17 @@ func (m *Model) OmitExtensions(words []string) {
 	}
 }
 
-// MentionsDraft reports whether a question names an action, a kind of message, a variable or a field of a draft.
+// MentionsDraft reports whether a question names an action, a switch, a variable or a field of a draft, or a kind of message that only
+// drafts send.
 func MentionsDraft(words []string) bool {
 	var names []string
-	for _, a := range runner.ActionsOfKIPs() {
-		names = append(names, a.String(), runner.Sends(a).String())
+	for _, d := range runner.Drafts {
+		for _, a := range d.Actions {
+			names = append(names, a.String())
+			if kind := runner.Sends(a); kind != 0 && slices.Contains(d.Actions, runner.SenderOf(kind)) {
+				names = append(names, kind.String())
+			}
+		}
 	}
 	for _, n := range runner.NamedVariables {
 		names = append(names, n.Name)
