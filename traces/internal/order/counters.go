@@ -16,6 +16,7 @@ type counters struct {
 	Copies         int
 	MaxWorlds      int
 	Checked        int64
+	NotWhole       int64 // those of Checked at which the formulas of all replicas were left out
 	Undecided      map[string]int
 }
 
