@@ -6,6 +6,8 @@ import (
 	"go/scanner"
 	"go/token"
 	"io/fs"
+	"path"
+	"slices"
 	"strings"
 )
 
@@ -17,17 +19,32 @@ const reviewed = "45b626f76b0a0b48"
 
 // reviewedOfProcesses is the digest of the further code that the proof of spec/composed takes on trust: the storage of
 // records, and the loops over them. Whoever changes it first checks internal/proof/meaning/processcontracts.go.
-const reviewedOfProcesses = "ccc80279c0dbfe98"
+const reviewedOfProcesses = "922e44246d5cd2fe"
+
+// The files of each digest.
+var (
+	reviewedFiles            = []string{"kraft/values/*.go", "kraft/runner/trial.go"}
+	reviewedFilesOfProcesses = []string{
+		"bootstrap/values/*.go", "clusterid/values/*.go", "composed/values/*.go", "bootstrap/loops.go", "clusterid/loops.go", "composed/loops.go",
+	}
+)
+
+// IsReviewed reports whether a digest covers a file of the folder spec.
+func IsReviewed(name string) bool {
+	return slices.ContainsFunc(slices.Concat(reviewedFiles, reviewedFilesOfProcesses), func(pattern string) bool {
+		matches, _ := path.Match(pattern, name) // each pattern is valid
+		return matches
+	})
+}
 
 // CheckReviewed returns an error if the first code has changed, other than in comments and layout. source has the folder spec.
 func CheckReviewed(source fs.FS) error {
-	return checkDigest(source, "reviewed", reviewed, "kraft/values/*.go", "kraft/runner/trial.go")
+	return checkDigest(source, "reviewed", reviewed, reviewedFiles...)
 }
 
 // CheckReviewedOfProcesses does the same for the further code.
 func CheckReviewedOfProcesses(source fs.FS) error {
-	return checkDigest(source, "reviewedOfProcesses", reviewedOfProcesses,
-		"bootstrap/values/*.go", "clusterid/values/*.go", "composed/values/*.go", "bootstrap/loops.go", "clusterid/loops.go", "composed/loops.go")
+	return checkDigest(source, "reviewedOfProcesses", reviewedOfProcesses, reviewedFilesOfProcesses...)
 }
 
 func checkDigest(source fs.FS, constant, want string, patterns ...string) error {

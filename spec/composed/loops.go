@@ -48,6 +48,9 @@ func NodeLog(l *kraft.Log) (out clusterid.Log) {
 	return out
 }
 
+// shortEpoch returns the epoch of a record in the one byte that a view has for it.
+func shortEpoch(run kraft.Run) uint8 { return uint8(run.Epoch) }
+
 // single returns one record of a run, so that no view depends on how records are grouped.
 func single(run kraft.Run) kraft.Run {
 	run.Count = 1

@@ -199,7 +199,7 @@ var ProcessContracts = []Contract{
 
 	// The contents of snapshots.
 	{Of: composed.SameSnapshots, Instead: func(a, b *kraft.Snapshots) bool { return *a == *b }},
-	{Of: composed.Held, Ensures: func(was held, more composed.Contents, all *kraft.Snapshots, now held) bool {
+	{Of: composed.Held, IsPartial: true, Ensures: func(was held, more composed.Contents, all *kraft.Snapshots, now held) bool {
 		isKept := func(c composed.Contents) bool {
 			isHeld := !forall(func(s Snapshot) bool { return !holds(*all, s) || s.End != Offset(c.End) })
 			return c == composed.Contents{} || c.End > 0 && isHeld && (c == was[0] || c == was[1] || c == more)

@@ -36,8 +36,8 @@ func (p *Program) checkBuild(source fs.FS, name string, file *ast.File) error {
 	return nil
 }
 
-// checkRules returns the first violation of the other rules.
-func (p *Program) checkRules(source fs.FS) error {
+// checkRules returns the first violation of the other rules in some packages.
+func (p *Program) checkRules(source fs.FS, dirs []string) error {
 	specification, err := fs.Sub(source, "spec")
 	if err != nil {
 		return err
@@ -45,7 +45,7 @@ func (p *Program) checkRules(source fs.FS) error {
 	if err := cmp.Or(spec.CheckReviewed(specification), spec.CheckReviewedOfProcesses(specification)); err != nil {
 		return &Refusal{kraftDir, "code that it trusts: " + err.Error()}
 	}
-	for _, dir := range []string{kraftDir, valuesDir, runnerDir, meaningDir, bootstrapDir, clusteridDir, composedDir} {
+	for _, dir := range dirs {
 		for _, file := range p.files[dir] {
 			for n := range ast.Preorder(file) {
 				if what := p.forbidden(n); what != "" {
@@ -72,13 +72,28 @@ func (p *Program) forbidden(n ast.Node) string {
 		if p.isUncounted(p.Defs[n]) {
 			return "the action " + n.Name + ", which NumActions lacks: run go generate ./spec/kraft"
 		}
-	case *ast.UnaryExpr: // only an entry may have its address taken, since a write through that shows its type
-		if field, ok := ast.Unparen(n.X).(*ast.SelectorExpr); ok && n.Op == token.AND {
-			targets = append(targets, field.X)
+		if d := p.Defs[n]; d != nil && d.Pkg() != nil && d.Parent() == d.Pkg().Scope() && types.Universe.Lookup(n.Name) != nil {
+			return "a second meaning of " + n.Name + ", which would change the code that a digest covers"
+		}
+	case *ast.RangeStmt:
+		targets = []ast.Expr{n.Key, n.Value}
+
+	// The other cases are the ways to get a pointer.
+	case *ast.UnaryExpr:
+		if n.Op == token.AND {
+			targets = []ast.Expr{n.X}
+		}
+	case *ast.SliceExpr:
+		targets = []ast.Expr{n.X}
+	case *ast.SelectorExpr:
+		if s := p.Selections[n]; s != nil && s.Kind() == types.MethodVal {
+			if _, byPointer := s.Obj().(*types.Func).Signature().Recv().Type().Underlying().(*types.Pointer); byPointer {
+				targets = []ast.Expr{n.X}
+			}
 		}
 	}
 	if slices.ContainsFunc(targets, p.isInTable) {
-		return "a change of the table of actions"
+		return "a change of the table of actions, or a pointer into it"
 	}
 	return ""
 }
@@ -96,9 +111,6 @@ func (p *Program) isInTable(e ast.Expr) bool {
 		case *ast.IndexExpr:
 			e = part.X
 		case *ast.SelectorExpr:
-			if t := p.TypeOf(part.X); t != nil && types.Identical(t, types.NewPointer(entry)) {
-				return true
-			}
 			e = part.X
 		default:
 			return false
