@@ -6,7 +6,6 @@ import (
 	"go/scanner"
 	"go/token"
 	"io/fs"
-	"path"
 	"slices"
 	"strings"
 )
@@ -29,13 +28,8 @@ var (
 	}
 )
 
-// IsReviewed reports whether a digest covers a file of the folder spec.
-func IsReviewed(name string) bool {
-	return slices.ContainsFunc(slices.Concat(reviewedFiles, reviewedFilesOfProcesses), func(pattern string) bool {
-		matches, _ := path.Match(pattern, name) // each pattern is valid
-		return matches
-	})
-}
+// ReviewedFiles returns the patterns of all files in the folder spec that a digest covers.
+func ReviewedFiles() []string { return slices.Concat(reviewedFiles, reviewedFilesOfProcesses) }
 
 // CheckReviewed returns an error if the first code has changed, other than in comments and layout. source has the folder spec.
 func CheckReviewed(source fs.FS) error {
