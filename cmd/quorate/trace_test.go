@@ -140,14 +140,14 @@ func TestTraceCheckFiles(t *testing.T) {
 	require.NoError(t, os.WriteFile(second, []byte(strings.Replace(aTrace[0], `"id":4`, `"id":5`, 1)+"\n"), 0o600))
 	code, out = traceCheck(t, file, second)
 	require.Equal(t, exitViolated, code, out)
-	require.NoError(t, os.WriteFile(runFile, []byte(`{"voters":[4],"observers":[5],"preVote":true}`), 0o600))
+	require.NoError(t, os.WriteFile(runFile, []byte(`{"voters":[4],"Observers":[5],"prevote":true}`), 0o600))
 	code, out = traceCheck(t, file, second)
 	require.Equal(t, exitHolds, code, out)
 	require.Contains(t, out, "\n"+dir+"  2 ") // the run is named after its directory
 	require.NoError(t, os.WriteFile(runFile, []byte(`{"voters":[4],"observer":[5]}`), 0o600))
 	code, out = traceCheck(t, file, second)
 	require.Equal(t, exitUsage, code, out)
-	require.Contains(t, out, runFile+`: unknown field "observer"`)
+	require.Contains(t, out, runFile+`: byte 14: unknown field "observer"`)
 	code, out = traceCheck(t, file, filepath.Join(other, "node-4.ndjson")) // the files share no directory
 	require.Equal(t, exitUsage, code, out)
 	require.Contains(t, out, "node 4 already has a trace, "+file)

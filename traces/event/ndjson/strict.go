@@ -12,7 +12,7 @@ import (
 	"strings"
 )
 
-// Unmarshal decodes one JSON value, and refuses unknown, duplicate and wrongly cased names. An error names the byte
+// Unmarshal decodes one JSON value, and refuses unknown and duplicate names, and by default wrongly cased ones. An error names the byte
 // and the field in terms of JSON, not of Go types. It wraps io.ErrUnexpectedEOF if the value is incomplete.
 func Unmarshal(text []byte, into any, options ...json.Options) error {
 	err := json.Unmarshal(text, into, json.RejectUnknownMembers(true), jsontext.AllowInvalidUTF8(true), json.JoinOptions(options...))
