@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/impl/config"
+	"github.com/quorate/quorate/impl/core"
 	"github.com/quorate/quorate/impl/replicated"
 	"github.com/quorate/quorate/internal/simulation/simcluster"
 	"github.com/quorate/quorate/internal/simulation/simcluster/controllers"
@@ -65,6 +66,9 @@ func (s Scenario) Run(seed uint64, log io.Writer) (Measures, error) {
 func (s Scenario) perform(cfg simcluster.Config) (Measures, *simcluster.Cluster) {
 	r := &run{Scenario: s, measures: Measures{}}
 	cfg.Unit = fetchTimeout
+	if cfg.Seed%2 == 1 { // as in random runs, so that a draft must keep the bounds too
+		cfg.KIPs = core.Drafts()
+	}
 	cfg.FixedHardware = &simhost.Hardware{Latency: near / 2, Flush: flush, Window: 1 << 20, Bandwidth: s.bandwidth}
 	return r.measures, simcluster.RunScript(cfg, r.serve, func(c *simcluster.Cluster) {
 		r.Cluster, c.Network = c, s.network
@@ -123,7 +127,7 @@ func (r *run) serve(m *member, p *simhost.Process) (err error) {
 	}
 	if r.isKraftd {
 		s := controllers.Settings{"quorate.format": config.FormatBootstrap, controllers.AutoJoinKey: r.isDynamic}
-		r.kraftd.Configure(m, s.Controller(m).Quorum(r.isDynamic, r.Nodes...).Timeouts(r.timeouts).Record(r.TraceFile(m)))
+		r.kraftd.Configure(m, s.Controller(m).Quorum(r.isDynamic, r.Nodes...).Timeouts(r.timeouts).Record(r.TraceFile(m)).Drafts(r.DraftsOf(m)))
 		err = r.kraftd.Start(m, p)
 	} else {
 		err = r.library.Start(m, p)
