@@ -283,6 +283,9 @@ func (c *Cluster) run() {
 	if c.Hostile {
 		c.outlastMinority()
 	}
+	if isOrdinary && c.hasFastLinks() && len(c.VoterNodes()) >= 3 && c.Has("a node comes back beside a fault", 2) {
+		c.comeBackBesideFault()
+	}
 	isFinishing = true
 	c.program.Finish()
 	if isOrdinary {
