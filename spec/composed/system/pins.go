@@ -34,7 +34,7 @@ var pins = map[string]module.Pin{
 	"discovery-two-clusters":           {Distinct: 728, Depth: 15},
 	"discovery-transaction":            {Distinct: 1699, Depth: 24},
 	"discovery-old-log":                {Distinct: 486777, Depth: 37},
-	"discovery-r2":                     {Distinct: 14798, Depth: 39},
+	"discovery-r2":                     {Distinct: 14852, Depth: 39},
 	"discovery-r2-two-clusters":        {Distinct: 657, Depth: 19},
 	"discovery-shared-id":              {Distinct: 327612, Depth: 26},
 	"controller-installs":              {Distinct: 6145, Depth: 25},
