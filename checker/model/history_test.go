@@ -69,6 +69,7 @@ func TestLinearizableAgreesWithRealTimes(t *testing.T) {
 		}
 		m := model.New("history", struct{ H history }{h})
 		m.Action("Idle", func(*struct{ H history }) bool { return true })
+		m.Assume("no change", "the history is given")
 		model.Linearizable(m, "Linear", func(s *struct{ H history }) *history { return &s.H }, swappable, true)
 		_, err := m.Check(checker.Options{Workers: 1, ExpectedStates: 10, SkipValidation: true})
 		want := explains(false, swaps)

@@ -198,7 +198,7 @@ func (d *Definition) concludeLiveness(r *liveness.Result, violates func([]contra
 		f.warn(d.reachedAtOnce(r.Properties)...)
 	}
 	r.Assumptions, r.Warnings = f.answers(d)
-	if objection := d.Objection(r.Warnings); objection != "" && r.Status == report.Holds {
+	if objection := report.Objection(r.Warnings); objection != "" && r.Status == report.Holds {
 		r.Status, r.Vacuity = report.Vacuous, objection
 	}
 }

@@ -62,7 +62,7 @@ func (a *audit) reportFindings(r *checker.Result) {
 	}
 	r.Checks = append(r.Checks, f.checks...)
 	r.Assumptions, r.Warnings = f.answers(d)
-	if objection := d.Objection(r.Warnings); objection != "" {
+	if objection := report.Objection(r.Warnings); objection != "" {
 		r.Status, r.Vacuity = report.Vacuous, objection
 	}
 }

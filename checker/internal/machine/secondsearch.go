@@ -40,7 +40,7 @@ func (a *audit) searchAgain(r *checker.Result, sampledSymmetry bool) error {
 	}
 	// The search without symmetry takes longer than the first. It is worth that if the check would fail otherwise.
 	_, unanswered := d.Answer(sampled)
-	forSymmetry := sampledSymmetry && d.Objection(unanswered) != "" && r.Distinct*uint64(d.permutations) <= maxAudited
+	forSymmetry := sampledSymmetry && unanswered != nil && r.Distinct*uint64(d.permutations) <= maxAudited
 	complete := false
 	if forSymmetry || (emptied || a.Resumed) && r.Distinct <= smallModel {
 		var states int

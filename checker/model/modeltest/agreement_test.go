@@ -95,6 +95,33 @@ func TestEveryWayAgrees(t *testing.T) {
 	}
 }
 
+func TestEveryWayRefusesAModelThatNeverChanges(t *testing.T) {
+	for name, claim := range map[string]func(*counter){
+		"safety":   func(m *counter) { m.Invariant("Small", func(n *int) bool { return *n < 10 }) },
+		"liveness": func(m *counter) { m.Stabilizes("Small", func(n *int) bool { return *n < 10 }) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			build := func(*model.Config) *counter {
+				m := model.New("counter", 0, 1)
+				m.Action("Add", func(n *int) bool { own := *n; own++; return own > 0 })
+				claim(m)
+				return m
+			}
+			ways := []string{"check", "check -model all", "check -model counter"}
+			if name == "liveness" {
+				ways = append(ways, "live")
+			}
+			for _, args := range ways {
+				code, output := runCommand(model.Module(build), args)
+				require.Equal(t, 1, code, "%s\n%s", args, output)
+				require.Contains(t, output, "1 unanswered warning", args)
+			}
+			require.Contains(t, failure(t, func(t testing.TB) { modeltest.CheckAll(t, build) }), "no step changes any state")
+			require.Contains(t, failure(t, func(t testing.TB) { modeltest.Check(t, build(nil)) }), "no step changes any state")
+		})
+	}
+}
+
 func TestSimulateNamesWhatItCannotCheck(t *testing.T) {
 	build := countingTo(func(_ *model.Config, m *counter, _ int) {
 		m.Invariant("Small", func(n *int) bool { return *n < 10 })
