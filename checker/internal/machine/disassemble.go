@@ -62,8 +62,13 @@ func (c *cache) disassembleMessages(envelopes State, n int, order value.Order, s
 	if order != c.current.frame.frame.order {
 		known = nil
 	}
+	kept := 0
+	if c.w.scratch.IsGathered(envelopes) {
+		kept = min(n, len(known))
+		messages, known = append(messages, known[:kept]...), known[kept:]
+	}
 	// The messages that the step has left are still sorted, and precede those that it has sent.
-	for i := range uintptr(n) {
+	for i := uintptr(kept); i < uintptr(n); i++ {
 		envelope := unsafe.Add(envelopes, i*codec.Size())
 		for len(known) > 0 && !codec.IsCopy(envelope, known[0].envelope) {
 			known = known[1:]

@@ -136,3 +136,14 @@ func (a *audit) searchWithEmptySlices(r *checker.Result) error {
 	r.Checks = append(r.Checks, fmt.Sprintf("a second search, which keeps nil and empty slices apart, confirmed the verdict in %d states", len(seen)))
 	return nil
 }
+
+// stateBatch holds states without an allocation for each.
+type stateBatch struct {
+	bytes []byte
+	ends  []int // the offset in bytes after each state
+}
+
+func (b *stateBatch) add(state []byte) {
+	b.bytes = append(b.bytes, state...)
+	b.ends = append(b.ends, len(b.bytes))
+}

@@ -16,7 +16,7 @@ func (d *Definition) growing(drop droppedGuard) (fields []string) {
 	defer func() { _ = recover() }() // The model may panic in a state that the search has not reached.
 	const quarters, statesPerQuarter, maxBytes = 4, 400, 64 << 20
 	w, random := d.newProbe(drop), rand.New(rand.NewPCG(1, 1))
-	stack, seen, bytes := slices.Clone(d.starts), maps.Clone(d.isStart), 0
+	stack, seen, bytes := slices.Clone(d.starts), maps.Clone(d.startSet()), 0
 	largest, growth := map[string]uint64{}, map[string]int{}
 	for range quarters {
 		before := maps.Clone(largest)

@@ -18,12 +18,17 @@ func (d *Definition) findUnordered() {
 	const walks, repeats = 4, 4
 	w, random := d.NewWorker(), rand.New(rand.NewPCG(1, 1))
 	w.skipsArgs, w.scratch.Strict = true, true // Strict shuffles maps.
-	for range walks {
+	// A map may have several entries only on few paths, so a model with maps gets further walks, which leave out known states.
+	const furtherWalks = 60
+	seen := map[string]bool{}
+	for walk := 0; walk < walks || d.holdsMaps && walk < walks+furtherWalks && len(seen) < walks*SampleSteps; walk++ {
 		state := d.starts[random.IntN(len(d.starts))]
 		for range SampleSteps / 2 {
+			isKnown := walk >= walks && seen[state]
+			seen[state] = true
 			w.load(stringBytes(state))
 			for _, r := range d.rules {
-				if !r.userChooses || r.unordered {
+				if !r.userChooses || r.unordered || isKnown {
 					continue
 				}
 				first, n := r.typed.arguments(w), repeats
@@ -36,7 +41,7 @@ func (d *Definition) findUnordered() {
 			}
 			var successors []string
 			w.steps(func(s *Step) {
-				if s.Bound == 0 {
+				if s.Bound == 0 && (walk < walks || string(s.State) != state) {
 					successors = append(successors, string(s.State))
 				}
 			})

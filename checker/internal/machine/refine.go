@@ -56,7 +56,7 @@ func (d *Definition) AddRefinement(abstract *Definition, mapping func(to, from S
 		for _, state := range d.starts {
 			mapped := abstract.newState()
 			mapping(mapped, d.Decode(stringBytes(state)))
-			if !abstract.isStart[string(abstract.Encode(mapped))] {
+			if !abstract.startSet()[string(abstract.Encode(mapped))] {
 				orbits[d.orbitOf(stringBytes(state))] = true
 			}
 		}

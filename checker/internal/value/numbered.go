@@ -90,6 +90,24 @@ func (s *Scratch) Release() {
 	}
 }
 
+// AppendImage appends the memory of a value that is not Deep, and the numbers of the items that were added since Mark. If ok is
+// set, two values with the same image are equal, provided that the garbage collector has not reused the first one's memory.
+// That is faster than comparing their encodings, but equal values may have different images.
+func (s *Scratch) AppendImage(b []byte, c *Codec, p unsafe.Pointer) (_ []byte, ok bool) {
+	b = append(b, unsafe.Slice((*byte)(p), c.size)...)
+	for _, a := range s.arenas {
+		if a.used > a.mark {
+			added := a.numbers[a.mark:a.used]
+			if bytes.IndexByte(added, 0) >= 0 {
+				return b, false
+			}
+			b = append(b, added...)
+		}
+		b = append(b, 0)
+	}
+	return b, true
+}
+
 func (s *Scratch) appendNumberedCollection(b []byte, o *op, list *collection) []byte {
 	if list.len == 0 {
 		s.Normalized = true
@@ -292,7 +310,7 @@ func (s *Scratch) decodeNumberedMap(b []byte, o *op, p unsafe.Pointer) []byte {
 }
 
 func (s *Scratch) detachNumberedMap(o *op, p unsafe.Pointer) {
-	if original := &o.field.maps[0]; original.isAt(p) {
+	if original := &o.field.maps[0]; original.isAt(p) && !s.Reseed {
 		o.field.restore(o, s.Role, &original.entries, p)
 		if m := &o.field.maps[s.Role]; s.Shuffle && m.Len() > 1 {
 			o.field.shuffle(m)
