@@ -40,7 +40,7 @@ func TestQuorums(t *testing.T) {
 			}
 			t.Parallel()
 			o := options{dir: t.TempDir(), timeout: quickTimeout}
-			w := workload.Workload{Load: workload.Load{Clients: 4, Size: 100}}
+			w := workload.Workload{Clients: 4, Size: 100}
 			if q.has&slowDisk != 0 {
 				w.Flush = time.Millisecond
 			}
@@ -85,7 +85,7 @@ func TestLongestGap(t *testing.T) {
 func TestDelay(t *testing.T) {
 	t.Parallel()
 	o := options{dir: t.TempDir(), voters: 5}
-	w := workload.Workload{Load: workload.Load{Clients: 4, Size: 100, Pause: 20 * time.Millisecond}, Delay: 5 * time.Millisecond}
+	w := workload.Workload{Clients: 4, Size: 100, Pause: 20 * time.Millisecond, Delay: 5 * time.Millisecond}
 	started, err := o.start(plain, w)
 	require.NoError(t, err)
 	defer started.end()
@@ -123,7 +123,7 @@ func TestFigures(t *testing.T) {
 
 func TestSummaryComparesWithEachPeer(t *testing.T) {
 	of := func(name string, rate float64) series {
-		return series{name: name, turns: []result{{Result: workload.Result{Rate: rate}}}}
+		return series{name: name, turns: []result{{Rate: rate}}}
 	}
 	var out strings.Builder
 	all := []series{of(embedded, 9), of(again, 10), of(etcd, 3)}

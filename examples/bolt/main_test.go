@@ -42,7 +42,7 @@ func newProcess(t *testing.T, cfg replicated.Config) *process {
 	cfg.Tune = func(c *node.Config) { // a new node then gets the leader's database, instead of its log
 		c.Log.SegmentBytes, c.Retention = 64<<10, snapshot.Retention{MaxBytes: 1, MaxMs: -1}
 	}
-	return &process{t: t, service: service{node: cfg, dir: t.TempDir()}}
+	return &process{t: t, node: cfg, dir: t.TempDir()}
 }
 
 // start returns at once. Requests wait in the listener until the node is open.

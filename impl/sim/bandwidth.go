@@ -31,6 +31,7 @@ func (k *knobs) drawSlowLinks(c Config) {
 	k.rate = pick(r, int64(10), 20)
 	timeout := max(k.core.FetchTimeout, k.core.RequestTimeout)
 	k.valueBytes = int(k.rate) * pick(r, 100, 2*int(timeout))
+	k.core.MaxBatchBytes = 0 // the drawn limit was for smaller values
 	k.thinkMin = 2 * Time(k.clients) * k.transit(k.valueBytes+200)
 	k.thinkMax, k.readPermille = k.thinkMin+k.thinkMin/4, 100
 	k.snapshotEvery, k.clean = pick(r, int64(1), 2), 1000

@@ -114,9 +114,6 @@ func TestFailures(t *testing.T) {
 	}
 }
 
-//go:fix inline
-func ref[T any](v T) *T { return new(v) }
-
 func unnamed(err error) error {
 	for e := err; e != nil; e = errors.Unwrap(e) {
 		err = e

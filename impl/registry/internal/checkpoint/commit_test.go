@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/impl/registry/internal/journal"
 	"github.com/stretchr/testify/require"
 )
 
@@ -62,7 +61,7 @@ func FuzzDecode(f *testing.F) {
 
 func TestUsable(t *testing.T) {
 	epochs := map[int64]int32{9: 3, 10: 3, 11: 4}
-	v := View{Journal: "j", Bounds: journal.Bounds{Start: 9, End: 12}, Schema: 2, Vocabulary: 1,
+	v := View{Journal: "j", Start: 9, End: 12, Schema: 2, Vocabulary: 1,
 		Epoch: func(o int64) (int32, bool) { e, ok := epochs[o]; return e, ok }}
 	with := func(offset int64, f func(*Commit)) Commit {
 		c := commit(offset)

@@ -122,8 +122,8 @@ func (m *Manager) Collect(ctx context.Context) (deleted []string, err error) {
 	}
 	for _, o := range all {
 		image := o.Key
-		if strings.HasSuffix(image, manifestSuffix) {
-			image = strings.TrimSuffix(image, manifestSuffix) + imageSuffix
+		if before, ok := strings.CutSuffix(image, manifestSuffix); ok {
+			image = before + imageSuffix
 		}
 		if !m.Rules.Garbage(image, m.Now().Sub(o.Time), m.Grace, keys, m.Keep) {
 			continue
