@@ -102,6 +102,9 @@ func (r *run) undecided(ctx context.Context) string {
 	if ctx.Err() != nil {
 		return "  the validation was interrupted\n"
 	}
+	if r.ties.isOpen {
+		return fmt.Sprintf("  %s\n", &r.ties)
+	}
 	return fmt.Sprintf("  the program may be in more than %d states: log more values, hide fewer actions, or raise the limit\n", r.options.MaxCandidates)
 }
 
@@ -118,7 +121,7 @@ func (r *run) explain(candidates []candidate) string {
 	var b strings.Builder
 	misses, from := map[*event][]miss{}, map[*event]string{}
 	for _, c := range candidates {
-		for _, e := range r.due(c) {
+		for _, e := range r.due(c.consumed) {
 			if _, ok := from[e]; !ok {
 				from[e] = c.state
 			}

@@ -89,6 +89,9 @@ func (r *run) checkSetbacks(byTime *run) {
 	if s == nil || r.result.Verdict == NoVerdict {
 		return
 	}
+	if byTime != nil && byTime.ties.isOpen && !r.ties.isOpen {
+		r.ties = byTime.ties
+	}
 	isSorted := byTime != nil && !slices.ContainsFunc(byTime.streams, func(s *stream) bool { return s.unsorted || s.setback > 0 && s.untimed > 0 })
 	switch {
 	case isSorted && byTime.result.Verdict != r.result.Verdict:

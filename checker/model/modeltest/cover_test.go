@@ -62,7 +62,7 @@ func TestTimesMustOrderEvents(t *testing.T) {
 		"runs backwards":       {event(1, "Get", 0) + event(0, "Put", 0)},
 		"the times \"accepted": {event(1, "Put", 0) + event(0, "Get", 0)},
 		"rejected after":       {event(1, "Put", 0) + event(0, "Put", 1)},
-		"at 1 of 3 events":     {event(0, "Get", 0) + event(1, "Put", 0), strings.Replace(event(1, "Get", 0), "Z", ".123Z", 1)},
+		"at log1:2 and log2:1": {event(0, "Get", 0) + event(1, "Put", 0), strings.Replace(event(1, "Get", 0), "Z", ".123Z", 1)},
 	} {
 		for _, strict := range []bool{false, true} {
 			var readers []io.Reader
