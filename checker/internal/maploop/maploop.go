@@ -6,8 +6,9 @@
 // those bits in the generator's next numbers selects the start.
 //
 // That relies on the runtime's internals. So the package finds the generator by experiment, and tests its effect on a real
-// map. If either fails, it is not [Available], and touches nothing. It changes only numbers that are not yet drawn, only while no
-// other goroutine can run on the thread, and discards those that remain.
+// map. If either fails, it is not [Available]. It writes only to a generator whose numbers it has seen being drawn. It changes only
+// numbers that are not yet drawn, only while no other goroutine can run on the thread, and discards those that remain. So only the steered
+// call itself gets them, also from math/rand and as the seeds of its maps. The scheduler and select use another generator.
 package maploop
 
 import (
@@ -36,6 +37,14 @@ type generator struct {
 	numbers [32]uint64
 	_       [3]uint64 // most of the seed
 	progress
+	cheap cheapGenerator
+}
+
+// cheapGenerator is the thread's second generator, which follows the first in its record. Each go statement draws from it. Which field
+// that changes depends on the size of a word.
+type cheapGenerator struct {
+	short uint32
+	long  uint64
 }
 
 // progress is the part of a generator that changes with each draw.
@@ -58,14 +67,25 @@ var offset uintptr
 var Available = sync.OnceValue(func() bool {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
-	const recordBytes = 2000 // The runtime pads a record to nearly 2 KiB.
-	for offset = 0; offset+unsafe.Sizeof(generator{}) <= recordBytes; offset += unsafe.Alignof(generator{}) {
-		if generatorOf(thread()).isInUse() {
-			return steersLoops()
+	// A thread that is preempted may start another, and draws numbers for it. So a test can fail by chance.
+	for range 3 {
+		if findGenerator() && steersLoops() && seesGoStatements() {
+			return true
 		}
 	}
 	return false
 })
+
+// findGenerator sets offset. It only reads the thread's record.
+func findGenerator() bool {
+	const recordBytes = 2000 // The runtime pads a record to nearly 2 KiB.
+	for offset = 0; offset+unsafe.Sizeof(generator{}) <= recordBytes; offset += unsafe.Alignof(generator{}) {
+		if generatorOf(thread()).isInUse() {
+			return true
+		}
+	}
+	return false
+}
 
 //go:nocheckptr
 func generatorOf(thread unsafe.Pointer) *generator { return (*generator)(unsafe.Add(thread, offset)) }
@@ -106,12 +126,21 @@ func steersLoops() bool {
 	return true
 }
 
+func seesGoStatements() bool {
+	w := Watch{thread: thread(), generator: generatorOf(thread())}
+	w.Begin()
+	before := w.MayHaveStartedGoroutine()
+	go func() {}()
+	return !before && w.MayHaveStartedGoroutine()
+}
+
 // Watch observes the calls of one goroutine.
 type Watch struct {
 	// The thread that ran the last call, and its generator.
-	thread    unsafe.Pointer
-	generator *generator
-	begun     progress
+	thread     unsafe.Pointer
+	generator  *generator
+	begun      progress
+	begunCheap cheapGenerator
 	// While steered is set, the generator has changed numbers up to the position steeredTo of steeredSeed.
 	steered     bool
 	steeredTo   int
@@ -130,7 +159,13 @@ func NewWatch() Watch {
 // Begin starts to count draws.
 //
 //go:norace
-func (w *Watch) Begin() { w.begun = w.generator.progress }
+func (w *Watch) Begin() { w.begun, w.begunCheap = w.generator.progress, w.generator.cheap }
+
+// MayHaveStartedGoroutine reports true if the thread has run a go statement since Begin, and seldom otherwise. Draws misses the loops of
+// a goroutine that runs on another thread.
+//
+//go:norace
+func (w *Watch) MayHaveStartedGoroutine() bool { return w.generator.cheap != w.begunCheap }
 
 // IsQuiet reports whether Draws would return 0, and is faster.
 //
