@@ -132,10 +132,19 @@ func TestCopiesOfKeysAreLeftOut(t *testing.T) {
 		return fmt.Sprintf("{:process 0 :type :invoke :f %s :value %s}\n{:process 0 :type :ok :f %[1]s :value %[3]s}\n", f, argument, result)
 	}
 	files := map[string]string{
-		"test/history.edn":               op(":write", "[1 5]", "[1 5]") + op(":write", "[2 6]", "[2 6]") + op(":read", "[2 nil]", "[2 6]"),
-		"test/independent/1/history.edn": op(":write", "5", "5"),
+		"test/history.edn":                 op(":write", "[1 5]", "[1 5]") + op(":write", "[2 6]", "[2 6]") + op(":read", "[2 nil]", "[2 6]"),
+		"test/independent/1/history.edn":   op(":write", "5", "5"),
+		"test/independent/a/b/history.edn": op(":write", "5", "5"),
+		// Maelstrom's further files, and our picture.
+		"test/history.txt":        "0\t:invoke\t:write\t[1 5]\n",
+		"test/results.edn":        "{:valid? true}\n",
+		"test/node-logs/n0.log":   `{"src":"c1","dest":"n0","body":{"type":"read","key":1}}` + "\n",
+		"test/1-history.edn.html": "<!DOCTYPE html>\n",
+		// A test of which only the text is left.
+		"text/history.txt":               "0\t:invoke\t:read\t[2 nil]\n0\t:ok\t:read\t[2 nil]\n0\t:invoke\t:write\t[1 5]\n0\t:ok\t:write\t[1 5]\n",
+		"text/independent/1/history.edn": op(":write", "5", "5"),
 	}
-	for folder, want := range map[string]int{"test": exitHolds, "test/independent": exitLimit} {
+	for folder, want := range map[string]int{"test": exitHolds, "text": exitHolds, "test/independent": exitLimit} {
 		code, output := checkFiles(t, files, folder)
 		assert.Equal(t, want, code, output)
 	}

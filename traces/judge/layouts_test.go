@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"io"
 	"maps"
 	"os"
 	"path/filepath"
@@ -218,6 +219,51 @@ func TestFilesThatEndEarly(t *testing.T) {
 		require.NoError(t, err)
 		assert.Equal(t, traces.Accepted, got.Verdict())
 	}
+}
+
+// The files of a process may also end early if the node then restarts, and goes on recording.
+func TestFilesThatEndEarlyBeforeARestart(t *testing.T) {
+	for _, c := range []struct {
+		isCut  bool
+		slower int64 // multiplies the times of all events
+		want   traces.Verdict
+	}{{false, 1000, traces.Accepted}, {true, 1, traces.Accepted}, {true, 1000, traces.Undecided}} {
+		l := layout{}
+		for id := 1; id <= 5; id++ {
+			name := fmt.Sprintf("node-%d.ndjson", id)
+			in, err := event.Open(filepath.Join("testdata/install-at-restart", name+".zst"))
+			require.NoError(t, err)
+			defer in.Close()
+			var e event.Entry
+			for err := in.ReadEntry(&e); err != io.EOF; err = in.ReadEntry(&e) {
+				require.NoError(t, err)
+				e.Millis *= c.slower
+				l[name] = event.AppendEntry(l[name], &e)
+			}
+			if c.isCut && id == 3 {
+				l[name] = withLongestProcessCut(l[name])
+			}
+		}
+		got, err := judge.Stream(t.Context(), traces.Stream{Paths: []string{l.write(t)}}, traces.Options{})
+		require.NoError(t, err)
+		assert.Equal(t, c.want, got.Verdict(), "%+v: %v", c, got.Broken())
+		assert.Equal(t, c.want != traces.Accepted, slices.Equal(got.Traces.Stats.Stream.EndEarly, []int32{3}), "%+v", c)
+	}
+}
+
+// withLongestProcessCut keeps only the first fifth of the longest process that another follows.
+func withLongestProcessCut(text []byte) []byte {
+	lines := slices.Collect(bytes.Lines(text))
+	begun, from, to := 0, 0, 0
+	for i, line := range lines {
+		if bytes.Contains(line, []byte(`"index":0`)) {
+			if i-begun > to-from {
+				from, to = begun, i
+			}
+			begun = i
+		}
+	}
+	return bytes.Join(slices.Delete(lines, from+(to-from)/5, to), nil)
 }
 
 // Following does not wait for the end of a line that is too long already.

@@ -27,25 +27,47 @@ type afterEnd struct {
 	last, duration int64 // by the receiver's clock
 }
 
+func (a *afterEnd) add(now int64) {
+	if a.heard {
+		a.duration += min(now-a.last, longestPause)
+	}
+	a.heard, a.last = true, now
+}
+
+// betweenProcesses describes the messages that one receiver got from a node since the last that the node has recorded. The node's files
+// may go on with a later process, so those of an earlier one can end early too.
+type betweenProcesses struct {
+	afterEnd
+	hasRecorded bool // The recording may have begun at any time.
+}
+
+// noteRecorded records that node n receives a message which an event has sent.
+func (s *Engine) noteRecorded(n int, from *sender) {
+	if from != nil {
+		s.nodes[from.node].unrecorded[n] = betweenProcesses{hasRecorded: true}
+	}
+}
+
 // noteAssumed records that node n receives a message which no event of node from has sent.
 func (s *Engine) noteAssumed(n, from int) {
 	sender, receiver := &s.nodes[from], &s.nodes[n]
-	if !sender.drained || !s.VotersOf(n).Has(kraft.ID(from+1)) { // An observer need not record, even if it was a voter.
+	if !s.VotersOf(n).Has(kraft.ID(from + 1)) { // An observer need not record, even if it was a voter.
 		return
 	}
 	receiver.clock.set(receiver.source.Item.Millis)
-	a := &sender.afterEnd[n]
-	if a.heard {
-		a.duration += min(receiver.clock.now-a.last, longestPause)
+	if sender.drained { // A file that is being followed may still grow, which ends this count.
+		sender.afterEnd[n].add(receiver.clock.now)
+	} else if u := &sender.unrecorded[n]; u.hasRecorded && !sender.onDemand {
+		u.add(receiver.clock.now)
+		sender.lostTooMuch = sender.lostTooMuch || u.duration > lostWithPower
 	}
-	a.heard, a.last = true, receiver.clock.now
 }
 
-// EndsEarly reports whether voter n ran on too long after its last event. One that was told to stop recording has left no file incomplete.
+// EndsEarly reports whether voter n ran on too long after the last event of a process. One that was told to stop recording has left no file incomplete.
 func (s *Engine) EndsEarly(n int) bool {
 	d := &s.nodes[n]
-	if !d.started || d.detached {
-		return false
+	if d.lostTooMuch || !d.started || d.detached {
+		return d.lostTooMuch
 	}
 	for receiver, a := range d.afterEnd {
 		fellSilent := s.nodes[receiver].clock.now-a.last > lostByCopying
