@@ -32,7 +32,8 @@ A counterexample is a lasso: a path to some state, then a fair cycle that repeat
 ever. Each model states its assumptions. If a bound blocks a step there is no verdict
 (exit code 3) unless -within-bounds is given, or package model shows that the step is
 not fair. A property that no behaviour tests is
-vacuous (exit code 1).
+vacuous (exit code 1). Unless its module lists special models for liveness, or -property
+or -mutate is given, a model also fails for whatever else makes check -model fail.
 
 Without -model, check all live models against their pinned counts, and every liveness
 bug. With -mutate, check the models that catch that bug.
@@ -227,7 +228,40 @@ func (p *Program) liveSome(cmd *cobra.Command, f *runFlags, names, properties []
 			fmt.Fprintf(out, "  If the change is intended, run check -module %s. If all models hold, pin the new counts.\n", l.module.Name)
 		}
 	}
+	if f.mutate == "" && properties == nil && worst != Violated {
+		rest, err := p.decideRest(cmd, f, models, set)
+		if err != nil {
+			return err
+		}
+		worst = worst.Worse(rest)
+	}
 	return f.output.End(worst)
+}
+
+// decideRest returns the verdict on everything but the liveness of some models, and prints why one fails. A module that lists its
+// live models has made them for liveness alone, so it leaves those out.
+func (p *Program) decideRest(cmd *cobra.Command, f *runFlags, models []liveModel, set []module.Setting) (worst Verdict, err error) {
+	for _, l := range models {
+		model, ok := l.module.ModelNamed(l.Model)
+		if !ok || len(l.module.Lives) > 0 {
+			continue
+		}
+		c := gate.Of(model)
+		if len(set) > 0 {
+			if c, err = c.With(set); err != nil {
+				return 0, err
+			}
+		}
+		d, err := c.DecideRest(checker.Options{Context: Context(cmd), SkipValidation: f.skipValidation})
+		if err != nil {
+			return 0, err
+		}
+		if why := d.Err(); why != nil {
+			fmt.Fprintf(cmd.ErrOrStderr(), "%s: %v\nThe command check -model %s shows more.\n", p.Name, why, l.Name)
+		}
+		worst = worst.Worse(Verdict(d.Status().ExitCode()))
+	}
+	return worst, nil
 }
 
 // explainLimit prints the path to the bound that prevented a verdict.
@@ -247,5 +281,13 @@ func (p *Program) liveAll(cmd *cobra.Command, f *runFlags, properties []string) 
 	if err := g.InTheEnd(p.Modules, true); err != nil {
 		return err
 	}
-	return g.Outcome().Err()
+	worst := g.Outcome()
+	if worst != Violated {
+		rest, err := p.decideRest(cmd, f, p.lives(), nil)
+		if err != nil {
+			return err
+		}
+		worst = worst.Worse(rest)
+	}
+	return worst.Err()
 }

@@ -30,6 +30,19 @@ type Decision struct {
 // Decide completes a search for safety. It checks the liveness that the model claims with the given options, unless those select
 // properties, and looks for vacuity. A violation comes before vacuity, that before a warning, and that before a limit.
 func (c *Case) Decide(requested module.Variant, safety *checker.Result, opt checker.Options) (*Decision, error) {
+	return c.decide(requested, safety, opt, true)
+}
+
+// DecideRest decides all but the liveness of a model, for a caller that has checked that itself.
+func (c *Case) DecideRest(opt checker.Options) (*Decision, error) {
+	safety, err := c.Run(module.Variant{}, opt, true)
+	if err != nil {
+		return nil, err
+	}
+	return c.decide(module.Variant{}, safety, opt, false)
+}
+
+func (c *Case) decide(requested module.Variant, safety *checker.Result, opt checker.Options, withLiveness bool) (*Decision, error) {
 	d := &Decision{Safety: safety}
 	objects := safety.Status == report.Vacuous && len(safety.Warnings) > 0
 	if objects { // Any other cause of a failure comes first, and one run should show all warnings.
@@ -40,7 +53,7 @@ func (c *Case) Decide(requested module.Variant, safety *checker.Result, opt chec
 		claimed = nil
 	}
 	var err error
-	if safety.Status == checker.Holds && claimed != nil && c.NeverReached(requested, safety) == "" && c.Expect.Verdict != "never" {
+	if withLiveness && safety.Status == checker.Holds && claimed != nil && c.NeverReached(requested, safety) == "" && c.Expect.Verdict != "never" {
 		opt.Symmetry = false
 		if d.Liveness, d.Unsettled, err = settle(c.RunLive(claimed, c.Under(requested), opt)); err != nil {
 			return nil, err

@@ -51,6 +51,20 @@ func TestEveryWayAgrees(t *testing.T) {
 			m.Eventually("Full", func(n *int) bool { return *n == limit })
 			m.Action("Reset", resetThree)
 		}},
+		"liveness holds, and safety does not": {1, func(_ *model.Config, m *counter, limit int) {
+			m.Eventually("Full", func(n *int) bool { return *n == limit })
+			m.Invariant("Zero", func(n *int) bool { return *n == 0 })
+		}},
+		"liveness holds, and another model takes an action": {0, func(c *model.Config, m *counter, limit int) {
+			alsoThree(c)
+			m.Eventually("Full", func(n *int) bool { return *n == limit })
+			m.Action("Reset", resetThree)
+		}},
+		"liveness holds in two models, and neither takes an action": {1, func(c *model.Config, m *counter, limit int) {
+			alsoThree(c)
+			m.Eventually("Full", func(n *int) bool { return *n == limit })
+			m.Action("Never", func(*int) bool { return false })
+		}},
 		"a bound blocks liveness": {3, func(_ *model.Config, m *counter, limit int) {
 			m.Eventually("Full", func(n *int) bool { return *n == limit })
 			m.Bound("Low", func(n *int) bool { return *n < limit })
@@ -83,7 +97,12 @@ func TestEveryWayAgrees(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			build := countingTo(row.edit)
 			models := model.Module(build).Models
-			for _, args := range []string{"check", "check -model all", "check -model " + models[len(models)-1].Name} {
+			last := " -model " + models[len(models)-1].Name
+			ways := []string{"check", "check -model all", "check" + last}
+			if len(model.Module(build).LiveModels()) > 0 {
+				ways = append(ways, "live", "live"+last)
+			}
+			for _, args := range ways {
 				code, output := runCommand(model.Module(build), args)
 				require.Equal(t, row.code, code, "%s\n%s", args, output)
 			}
