@@ -215,6 +215,12 @@ func TestFilesThatEndEarly(t *testing.T) {
 		assert.Equal(t, want, got.Verdict(), "%d files", kept)
 		assert.Equal(t, want != traces.Accepted, slices.Equal(got.Traces.Stats.Stream.EndEarly, []int32{3}))
 
+		over, stop := context.WithCancel(t.Context())
+		stop()
+		got, err = judge.Stream(over, traces.Stream{Paths: []string{dir}, Follow: true}, traces.Options{})
+		require.NoError(t, err)
+		assert.Equal(t, want, got.Verdict(), "%d files, followed", kept)
+
 		got, err = judge.Stream(t.Context(), traces.Stream{Paths: []string{dir}}, traces.Options{Without: []string{traces.LogEnd}})
 		require.NoError(t, err)
 		assert.Equal(t, traces.Accepted, got.Verdict())
