@@ -129,7 +129,8 @@ func (s selection) sample() (chosen []mutation, of int, err error) {
 // testsTitle is the title by which -steps selects the tests of the packages.
 const testsTitle = "the packages' tests"
 
-// measureCaught prints how many mutations of a sample the steps of check-impl or the packages' tests catch, and fails if those are fewer than least.
+// measureCaught prints how many mutations of a sample the steps of check-impl or the packages' tests catch, and fails if
+// the steps catch fewer than least.
 func measureCaught(out string, s selection, least int) error {
 	if s.count > mutated.Max {
 		return fmt.Errorf("-mutations %d: want at most %d", s.count, mutated.Max)
@@ -184,8 +185,8 @@ func measureCaught(out string, s selection, least int) error {
 	}
 	fmt.Printf("mutations caught: %d of %d, of which %d by check-impl, in %.0f CPU minutes. %s lists them.\n",
 		len(c.caught), len(chosen), byRuns, c.cpu.Minutes(), name)
-	if len(c.caught) < least {
-		return fmt.Errorf("want at least %d: let a run judge the new code", least)
+	if byRuns < least {
+		return fmt.Errorf("want at least %d by check-impl: let a run judge the new code", least)
 	}
 	return nil
 }

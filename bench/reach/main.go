@@ -51,7 +51,7 @@ func main() {
 	flag.IntVar(&s.count, "mutations", 0, "try this `number` of mutations, instead of counting statements")
 	flag.Uint64Var(&s.seed, "seed", 1, "the `seed` of the sample of mutations")
 	only := flag.String("only", "", "sample only the mutations whose lines in mutations.txt match this `pattern`")
-	least := flag.Int("least", 0, "fail unless this `number` of mutations is caught")
+	least := flag.Int("least", 0, "fail unless check-impl catches this `number` of mutations")
 	flag.Parse()
 	var badSteps, badOnly error
 	s.steps, badSteps = regexp.Compile(*selected)
