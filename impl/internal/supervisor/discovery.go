@@ -113,8 +113,7 @@ func (d *discoverer) round(ctx context.Context) string {
 // ask scans the log at a configured address, or that of the leader which is named there.
 func (d *discoverer) ask(ctx context.Context, addr string) (id string, err error) {
 	id, leader, err := d.scan(ctx, addr)
-	redirects := leader != "" && leader != addr && d.leader == ""
-	if err == nil || !redirects {
+	if redirects := leader != "" && leader != addr && d.leader == ""; !redirects {
 		return id, err
 	}
 	if id, _, err = d.scan(ctx, leader); err != nil {
@@ -123,7 +122,8 @@ func (d *discoverer) ask(ctx context.Context, addr string) (id string, err error
 	return id, nil
 }
 
-// scan reads over one connection. Nothing carries over to the next, which may lead to another cluster.
+// scan reads over one connection. Nothing carries over to the next, which may lead to another cluster. It names a leader
+// only with an error.
 func (d *discoverer) scan(ctx context.Context, addr string) (id, leader string, err error) {
 	d.connections++
 	r := &idReader{node: d.cfg.ID, connection: d.connections, record: d.Record}
