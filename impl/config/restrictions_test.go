@@ -102,6 +102,21 @@ func TestJVMOptions(t *testing.T) {
 	require.Equal(t, []string{"-javaagent in KAFKA_OPTS", "vendor.auth.mode in KAFKA_OPTS", "vendor.mode"}, c.Unknown)
 }
 
+// The JVM's files can restrict logins, which need no TLS.
+func TestJVMFilesWithSASL(t *testing.T) {
+	load := func(more ...string) error {
+		_, err := LoadWith("", append([]string{
+			"KAFKA_NODE_ID=1", "KAFKA_PROCESS_ROLES=controller", "KAFKA_CONTROLLER_LISTENER_NAMES=C", "KAFKA_LOG_DIRS=/data",
+			"KAFKA_LISTENERS=C://127.0.0.1:1", "KAFKA_CONTROLLER_QUORUM_VOTERS=1@127.0.0.1:1",
+			"KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=C:SASL_PLAINTEXT", "KAFKA_SASL_ENABLED_MECHANISMS=PLAIN", "KAFKA_SASL_MECHANISM_CONTROLLER_PROTOCOL=PLAIN",
+			"KAFKA_LISTENER_NAME_C_PLAIN_SASL_JAAS_CONFIG=" + plainModule + ` required username="u" password="p" user_u="p";`,
+		}, more...), nil)
+		return err
+	}
+	require.NoError(t, load())
+	require.ErrorContains(t, load("KAFKA_OPTS=-Djava.security.properties=/java.security"), "java.security.properties: this restriction would not be enforced")
+}
+
 func TestStrayBackslash(t *testing.T) {
 	for _, key := range []string{"node.id", "process.roles", "listeners", "log.dirs", "super.users", "quorate.metrics.listener", "ssl.keystore.location", "max.connections.per.ip"} {
 		for _, next := range []string{"ssl.key.password=hunter2", "  ssl.keystore.password : hunter2", "#ssl.key.password hunter2", `sasl.jaas.config=M required password="hunter2";`} {

@@ -193,6 +193,29 @@ func TestDigestOfKafkasSnapshot(t *testing.T) {
 	require.Equal(t, [2]uint64{2, 0x13ff8d57b7467317}, [2]uint64{DigestVersion, digest(fromLog)}, "another digest needs another version")
 }
 
+func TestDigestHasThePartitionsEpochs(t *testing.T) {
+	topic, digests := records.UUID{1}, map[uint64]bool{}
+	for _, p := range []records.PartitionRecord{{}, {LeaderEpoch: 1}, {PartitionEpoch: 1}} {
+		m := New()
+		p.TopicID, p.Replicas = topic, []int32{1}
+		require.NoError(t, errors.Join(m.Replay(&records.TopicRecord{Name: "t", TopicID: topic}, 0), m.Replay(&p, 1)))
+		digests[digest(m)] = true
+	}
+	require.Len(t, digests, 3)
+}
+
+func TestMetadataVersionComesFirst(t *testing.T) {
+	m, want := New(), []string{metadata.VersionFeature, "group.version", "share.version"}
+	for _, name := range want {
+		require.NoError(t, m.Replay(&records.FeatureLevelRecord{Name: name, FeatureLevel: 21}, 0))
+	}
+	var names []string
+	for r := range m.All() {
+		names = append(names, r.(*records.FeatureLevelRecord).Name)
+	}
+	require.Equal(t, want, names)
+}
+
 func digest(m *Image) uint64 {
 	hash, _ := m.Digest()
 	return hash

@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/quorate/quorate/impl/format"
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/internal/node/host"
@@ -56,6 +57,46 @@ func TestDropLogSurvivesPowerFailure(t *testing.T) {
 	require.NoError(t, errors.Join(fs.MkdirAll(disk, log), fs.WriteFile(disk, log+"/a", nil)))
 	require.NoError(t, dropLog(disk, "/data"))
 	require.False(t, fs.Exists(disk.Crash(fs.KeepNone), log+"/a"))
+}
+
+// Until the new name is durable, a crash could bring back a part of the log.
+func TestDropLogDeletesNothingAfterAFailedFlush(t *testing.T) {
+	const log = "/data/" + metadata.LogDir
+	disk := fs.NewDouble()
+	require.NoError(t, errors.Join(fs.MkdirAll(disk, log), fs.WriteFile(disk, log+"/a", nil)))
+	var previous fs.Op
+	disk.Fail(func(op fs.Op) fs.Fault {
+		defer func() { previous = op }()
+		if op.Kind == fs.OpSyncDir && previous.Kind == fs.OpRename && strings.HasSuffix(previous.Path, ".dropped-stray") {
+			return fs.Error
+		}
+		return fs.None
+	})
+	require.ErrorIs(t, dropLog(disk, "/data"), fs.ErrInjected)
+	require.True(t, fs.Exists(disk, log+".dropped-stray/a"))
+}
+
+func TestOnlyAMarkedFormatIsResumed(t *testing.T) {
+	const log = "/data/" + metadata.LogDir
+	disk := fs.NewDouble()
+	require.NoError(t, errors.Join(fs.MkdirAll(disk, log), fs.WriteFile(disk, log+"/"+metadata.ZeroID.FileName(), nil)))
+	resumes, err := formatInterrupted(disk, "/data")
+	require.NoError(t, err)
+	require.False(t, resumes)
+
+	require.NoError(t, fs.WriteFile(disk, "/data/"+formattingFile, nil))
+	resumes, err = formatInterrupted(disk, "/data")
+	require.NoError(t, err)
+	require.True(t, resumes)
+}
+
+// Only a meta.properties without a cluster id shows that the log was fetched without one.
+func TestFormatKeepsALogThatHasLostItsProperties(t *testing.T) {
+	const log = "/data/" + metadata.LogDir
+	disk, segment := fs.NewDouble(), log+"/00000000000000000000.log"
+	require.NoError(t, errors.Join(fs.MkdirAll(disk, log), fs.WriteFile(disk, segment, nil)))
+	require.NoError(t, handleLogWithoutID(disk, format.Options{Dirs: []string{"/data"}, ClusterID: imageClusterID}, func(string) {}))
+	require.True(t, fs.Exists(disk, segment))
 }
 
 // A crash while an observer drops its log leaves all of the files or none.

@@ -74,3 +74,14 @@ func TestUnformattedVotersCreateTheGivenCluster(t *testing.T) {
 		})
 	}
 }
+
+func TestDiscoveryThroughAFollower(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		const idInLog = "\nunstable.feature.versions.enable=true\nquorate.format.release.version=4.5-IV0-quorate"
+		q := newJoiningQuorum(t, idInLog)
+		q.join(2, idInLog)
+		q.start(3, idInLog+"\nquorate.format=never\ncontroller.quorum.bootstrap.servers=b.test:9093")
+		time.Sleep(10 * time.Second)
+		require.Len(t, q.voters(), 3)
+	})
+}

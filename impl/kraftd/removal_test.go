@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/metadata"
 	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/node"
@@ -148,6 +149,36 @@ func TestRepairDoesNotUndoARemoval(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The node loses its log with its addition, which the leader's snapshot lacks too. Only the process knows that it has voted.
+func TestRemovalDuringARepair(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		q := newJoiningQuorum(t, shortLog)
+		q.join(2, shortLog)
+		q.join(3, frequentChecks)
+		time.Sleep(time.Second)
+		for _, id := range []int32{1, 2} {
+			q.computers[id].Cut(q.computers[3], 40*time.Second)
+			q.computers[3].Cut(q.computers[id], 40*time.Second)
+		}
+		disk := q.computers[3].Disk().(*fs.Double)
+		disk.Fail(func(op fs.Op) fs.Fault { // the node would save its state in a snapshot before the repair
+			if op.Kind == fs.OpCreate && strings.Contains(op.Path, ".checkpoint") {
+				return fs.Error
+			}
+			return fs.None
+		})
+		q.damageLog(3)
+		time.Sleep(5 * time.Second)
+		disk.Fail(func(fs.Op) fs.Fault { return fs.None })
+		q.remove(3)
+		time.Sleep(time.Minute)
+
+		require.False(t, q.votes(3))
+		_, after, _ := strings.Cut(q.stop[3](), "restarting for a repair")
+		require.Contains(t, after, "is Follower")
+	})
 }
 
 // Node 3 is killed and removed, and learns that from a snapshot. Each case leaves it one proof that its addition was committed.

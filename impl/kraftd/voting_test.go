@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/internal/node/host"
@@ -65,4 +66,17 @@ func TestRegistrationEndsWithTheNode(t *testing.T) {
 			registered = strings.Contains(running, "msg=registered")
 		})
 	}
+}
+
+func TestRegistrationHasThePortThatWasChosen(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		q := newJoiningQuorum(t, "")
+		q.start(2, "\ncontroller.quorum.auto.join.enable=false\nquorate.auto.join.once=false\nlisteners=CONTROLLER://b.test:0")
+		time.Sleep(5 * time.Second)
+		nodes := q.ask(&kmsg.DescribeClusterRequest{EndpointType: 2}).(*kmsg.DescribeClusterResponse).Brokers
+		require.Len(t, nodes, 2)
+		for _, n := range nodes {
+			require.NotZero(t, n.Port, "node %d", n.NodeID)
+		}
+	})
 }

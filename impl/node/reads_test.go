@@ -2,12 +2,17 @@ package node
 
 import (
 	"context"
+	"errors"
 	"net"
 	"sync"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/impl/core"
+	"github.com/quorate/quorate/internal/simulation/virtual"
 )
 
 // The requests of overlapping reads are sent even if they were queued while their connection was being opened.
@@ -49,4 +54,20 @@ func TestReadsOverlapOnNewConnections(t *testing.T) {
 		n.Kill()
 	}
 	c.checkTraces()
+}
+
+func TestUnconfirmedReadWritesNothingWithoutANoOp(t *testing.T) {
+	t.Parallel()
+	virtual.Test(t, func(t *testing.T) {
+		c := newSteadyCluster(t, 2, false, func(cfg *Config) { cfg.Core.ReturnReads = true })
+		l := c.settle()
+		leader := c.nodes[l]
+		c.kill(1 - l)
+		before := leader.State().LogEnd
+		_, err := leader.Read(t.Context())
+		refusal, _ := errors.AsType[*OpError](err)
+		require.NotNil(t, refusal, err)
+		require.Equal(t, core.BrokerNotAvailable, refusal.Code, err)
+		require.Equal(t, before, leader.State().LogEnd)
+	})
 }

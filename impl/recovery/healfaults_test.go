@@ -34,6 +34,19 @@ func TestHealReportsFaultsOfItsLock(t *testing.T) {
 	require.NoError(t, heal(errors.New("another process is using it")), "the node reports that")
 }
 
+func TestHealOutlastsAFaultBeforeItHasFoundDamage(t *testing.T) {
+	disk, faults := stoppedBesideLaggard(t), []error{syscall.EIO, nil}
+	cfg := configOf(nil, 1, 1, 2, 3)
+	cfg.FS, cfg.Logger = nil, slog.New(slog.DiscardHandler)
+	cfg.Host = &host.Host{FS: disk, Lock: func(string) (unlock func(), err error) {
+		err, faults = faults[0], faults[1:]
+		return func() {}, err
+	}}
+	_, err := Heal(t.Context(), cfg, HealOptions{})
+	require.NoError(t, err)
+	require.Empty(t, faults)
+}
+
 type unopenableSegment struct{ fs.FS }
 
 func (u unopenableSegment) Open(name string) (fs.File, error) {
@@ -82,4 +95,19 @@ func TestFailedWriteRestoresNoFile(t *testing.T) {
 	defer h.close()
 	require.ErrorIs(t, h.examine(t.Context()), syscall.EACCES)
 	require.NotContains(t, logged.String(), "restored")
+}
+
+// A copy that was read in part would look shorter than it is.
+func TestFailedReadShortensNoCopy(t *testing.T) {
+	d := stoppedBesideLaggard(t)
+	read := func(fsys fs.FS) error {
+		r, err := readReplica(fsys, "n1", log.Config{})
+		if err == nil {
+			defer r.close()
+			require.NotEmpty(t, r.runs)
+			require.EqualValues(t, 8, lastOf(r.runs[len(r.runs)-1]).end)
+		}
+		return err
+	}
+	failEachRead(t, d, read, func(*fs.Double) {})
 }

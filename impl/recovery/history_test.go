@@ -122,6 +122,19 @@ func TestASnapshotConfirmsTheBatchAfterIt(t *testing.T) {
 	}
 }
 
+// Both data batches have a later epoch, so they confirm each other.
+func TestDataBatchOpensNoEpoch(t *testing.T) {
+	d := cluster(t, "e1 v21 +a +b e6 +c !")
+	markStopped(t, d)
+	segment, first, second := batchBounds(t, d, "n1", 2)
+	require.NoError(t, d.Flip(segment, first+lastByteOfEpoch, 2))
+	require.NoError(t, d.Flip(segment, second+lastByteOfEpoch, 2))
+	r, err := readReplica(d, "n1", log.Config{})
+	require.NoError(t, err)
+	defer r.close()
+	require.Len(t, r.runs, 2, "the log has a hole where its epoch rises")
+}
+
 // The batch at offset 3 is the last of epoch 1, and no intact batch comes just before it.
 func TestTheEpochOfALoneDataBatchIsChecked(t *testing.T) {
 	const trimmed, whole = "e1 v21 +a S | +b e6 +c !", "e1 v21 +a | +b e6 +c !"

@@ -176,6 +176,18 @@ func TestRepairByHandStoresAFloor(t *testing.T) {
 	})
 }
 
+// The node has stopped after it had fetched its records again, and before it could drop its floor.
+func TestLogThatReachesItsFloorTakesNoRecords(t *testing.T) {
+	d, cfg := cluster(t, laggingLog, laggingLog+" +d4"), quorumstate.Config{Voters: []int32{1, 2, 3}}
+	withFloor := quorumstate.Election{Epoch: 1, Leader: -1, Voted: 2, Floor: quorumstate.Floor{End: 5, Epoch: 1}}
+	markStopped(t, d)
+	require.NoError(t, quorumstate.New(d, path.Join(logOfNode1, quorumstate.FileName), cfg).Save(withFloor))
+	plan, err := Apply(configOf(d, 1, 1, 2, 3), Options{From: []string{"n2"}})
+	require.NoError(t, err)
+	require.Equal(t, Repair, plan.Action)
+	require.Equal(t, "a1b2c3", mustStart(t, configOf(d, 1, 1, 2, 3)).topics)
+}
+
 func TestCopyOfALaterEpochNeedsNoFloor(t *testing.T) {
 	requireRecoverable(t, withUnknownEnd(t, wholeLog))
 }

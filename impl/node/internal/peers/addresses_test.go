@@ -44,3 +44,11 @@ func TestCandidates(t *testing.T) {
 	require.LessOrEqual(t, len(b.replicas), maxReplicas, "announcements cannot fill the memory")
 	require.Equal(t, "moved:1", b.Addr(1), "announcements displace no voter's address")
 }
+
+// An entry without a candidate would make the next change of the voters panic.
+func TestFirstAnnouncementIsEmpty(t *testing.T) {
+	var b AddressBook
+	b.Announce(1, wire.Endpoint{})
+	require.NotPanics(t, func() { b.SetVoters(map[core.ReplicaID]string{1: "voter:1"}, true) })
+	require.Equal(t, "voter:1", b.Addr(1))
+}

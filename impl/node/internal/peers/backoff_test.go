@@ -2,10 +2,12 @@ package peers
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"log/slog"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/quorate/quorate/impl/core"
@@ -42,4 +44,17 @@ func TestReconnectBackoff(t *testing.T) {
 	group.Fail(nil)
 	d.next = time.Now().Add(time.Hour)
 	require.Error(t, d.wait(group.Ctx))
+}
+
+func TestConnectionRestartsTheBackoff(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		group := lifecycle.New(slog.New(slog.DiscardHandler))
+		defer group.Fail(lifecycle.ErrStopped)
+		pool, d, refused := NewPool(Config{Addresses: new(AddressBook)}, group, nil), new(dialState), errors.New("refused")
+		for _, outcome := range []error{refused, refused, refused, nil, refused} {
+			pool.dialed(d, 2, "h:1", outcome)
+		}
+		least, _ := Backoff(core.Config{})
+		require.LessOrEqual(t, time.Until(d.next), least*12/10)
+	})
 }

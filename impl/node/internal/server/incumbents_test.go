@@ -110,3 +110,22 @@ func TestWaitAfterTheLastConnection(t *testing.T) {
 		})
 	}
 }
+
+// vacated is the silent address of a voter that runs elsewhere now.
+type vacated struct {
+	address
+	reported string
+}
+
+func (*vacated) Home(wire.Process) Home                { return Home{Addr: "home:1", IsElsewhere: true} }
+func (v *vacated) Moved(p wire.Process, former string) { v.reported = former + " to " + p.Addr }
+
+func TestMoveOfAVoterIsReported(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		home := new(vacated)
+		s := &Server{cfg: Config{Replicas: home, FetchTimeout: 2 * time.Second}}
+		code, _ := s.judge(t.Context(), wire.Process{ID: 1, Replica: 7, Run: 2, Addr: "new:1"})
+		require.Equal(t, core.None, code)
+		require.Equal(t, "home:1 to new:1", home.reported)
+	})
+}

@@ -130,3 +130,23 @@ func TestWindowCoversSlowCommits(t *testing.T) {
 	}
 	require.Equal(t, Backlog+3*commit, time.Duration(ticket.commands)*cost)
 }
+
+func TestCallerThatGivesUpAsItIsAdmittedKeepsNoPlace(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := NewWindow()
+		first, err := w.Enter(t.Context(), MaxBytes)
+		require.NoError(t, err)
+		ctx, cancel := context.WithCancel(t.Context())
+		go func() { _, err = w.Enter(ctx, 1) }()
+		synctest.Wait()
+
+		w.mu.Lock() // the first command leaves after the cancellation, but before the caller has left the queue
+		cancel()
+		w.commands, w.bytes = w.commands-first.commands, w.bytes-first.size
+		w.admit()
+		w.mu.Unlock()
+		synctest.Wait()
+		require.ErrorIs(t, err, context.Canceled)
+		require.Equal(t, []int{0, 0}, []int{w.commands, w.bytes})
+	})
+}
