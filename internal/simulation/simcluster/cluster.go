@@ -283,7 +283,8 @@ func (c *Cluster) run() {
 	if c.Hostile {
 		c.outlastMinority()
 	}
-	if isOrdinary && c.hasFastLinks() && len(c.VoterNodes()) >= 3 && c.Has("a node comes back beside a fault", 2) {
+	// A script has an operator of its own, whose cluster may take no node without further steps.
+	if isOrdinary && c.Script == nil && c.hasFastLinks() && len(c.VoterNodes()) >= 3 && c.Has("a node comes back beside a fault", 2) {
 		c.comeBackBesideFault()
 	}
 	isFinishing = true
