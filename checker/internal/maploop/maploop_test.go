@@ -3,6 +3,7 @@ package maploop
 import (
 	"math/rand/v2"
 	"runtime"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -29,18 +30,26 @@ func TestDrawsAndStarts(t *testing.T) {
 	w := NewWatch()
 	for i := range 1000 { // at every position of the generator
 		loops, slot := i%(MostSteered/DrawsOfLoop+1), i%len(keys)
-		firsts := make([]string, loops)
-		w.Steer(slot, loops*DrawsOfLoop)
-		w.Begin()
-		for j := range firsts {
-			firsts[j] = firstKey(m)
+		// A thread that is preempted may start another, and draws numbers for it. That cannot happen in every attempt.
+		attempt := func() (isUndisturbed bool) {
+			firsts := make([]string, loops)
+			w.Steer(slot, loops*DrawsOfLoop)
+			w.Begin()
+			for j := range firsts {
+				firsts[j] = firstKey(m)
+			}
+			isQuiet, draws := w.IsQuiet(), w.Draws()
+			w.Release()
+			require.GreaterOrEqual(t, draws, loops*DrawsOfLoop, "a loop was not seen")
+			if draws > loops*DrawsOfLoop {
+				return false
+			}
+			require.Equal(t, loops == 0, isQuiet)
+			require.Equal(t, slices.Repeat([]string{keys[slot]}, loops), firsts)
+			return true
 		}
-		isQuiet, draws := w.IsQuiet(), w.Draws()
-		w.Release()
-		require.Equal(t, loops == 0, isQuiet)
-		require.Equal(t, loops*DrawsOfLoop, draws)
-		for _, first := range firsts {
-			require.Equal(t, keys[slot], first)
+		for attempts := 1; !attempt(); attempts++ {
+			require.Less(t, attempts, 5, "%d loops always take too many numbers", loops)
 		}
 	}
 	for loops := 1; loops < 300; loops++ {
