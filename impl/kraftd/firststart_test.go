@@ -39,12 +39,8 @@ func TestFirstStartInterrupted(t *testing.T) {
 		synctest.Wait()
 		return log.String()
 	}
-	stride := 1
-	if testing.Short() {
-		stride = 5
-	}
 	for _, power := range []bool{false, true} {
-		for after, led := 1, false; !led; after += stride {
+		for after, led := 1, false; !led; after++ {
 			simulate(t, func(t *testing.T) {
 				c := simhost.NewWorld(uint64(after), simhost.Hardware{Window: 1 << 20}).NewComputer("a.test")
 				require.NoError(t, fs.WriteFile(c.Disk(), "/settings", []byte(settings)))

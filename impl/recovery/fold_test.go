@@ -170,9 +170,6 @@ func damageSegments(t *testing.T, r *rand.Rand, d *fs.Double) {
 
 // A scan that lists each batch is the oracle.
 func TestFoldingChangesNoRecovery(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it is slow with the race detector, and what it tests has one goroutine")
-	}
 	actions := map[Action]int{}
 	for seed := range uint64(300) {
 		recoverCopies := func() []any {

@@ -51,9 +51,6 @@ func bySets(s *drawnSystem) Spec[Tuple] {
 }
 
 func TestSetsAgreeOnRandomSystems(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it is slow with the race detector, and what it tests has one goroutine")
-	}
 	seen := map[string]int{}
 	for seed := *firstDrawn; seen["systems"] < *drawnSystems; seed++ {
 		s := drawSystem(seed)

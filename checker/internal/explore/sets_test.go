@@ -290,9 +290,6 @@ func TestSetsLeaveOutALongPathToAStuckState(t *testing.T) {
 
 // The phases after the last step make no nodes, and must still notice the end of the context.
 func TestSetsCanBeCanceledInEachPhase(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it is slow with the race detector, and what it tests has one goroutine")
-	}
 	const limit = 2000
 	for phase, hooks := range map[string]func(s *counters, cancel func()){
 		"invariants": func(s *counters, cancel func()) {

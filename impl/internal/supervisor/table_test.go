@@ -66,8 +66,7 @@ func TestStartTable(t *testing.T) {
 	require.ElementsMatch(t, slices.Collect(maps.Keys(directories)), slices.Collect(maps.Keys(rows)))
 	for name, cells := range rows {
 		for column, kind := range []string{"static", "dynamic", "embedded"} {
-			isInSample := !testing.Short() || len(name)%3 == column // with the race detector, one kind of node for each directory
-			if cells[column] == "–" || !isInSample {
+			if cells[column] == "–" {
 				continue
 			}
 			t.Run(name+"/"+kind, func(t *testing.T) {
