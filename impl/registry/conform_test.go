@@ -1,11 +1,14 @@
 package registry_test
 
 import (
+	"context"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/quorate/quorate/impl/registry"
+	"github.com/quorate/quorate/impl/registry/internal/journal"
 	"github.com/quorate/quorate/impl/registry/internal/trace"
 	"github.com/quorate/quorate/spec/kafkasql"
 	"github.com/stretchr/testify/require"
@@ -194,4 +197,54 @@ func last(steps []kafkasql.Recorded, i int) bool {
 		}
 	}
 	return true
+}
+
+// outrun is a journal that trims each record from an offset on before its reader gets it.
+type outrun struct {
+	journal.Journal
+	from int64
+}
+
+func (j outrun) Read(ctx context.Context, from int64) ([]journal.Record, int64, error) {
+	records, next, err := j.Journal.Read(ctx, from)
+	if err != nil || from < j.from {
+		return records, next, err
+	}
+	if _, err := j.TrimTo(ctx, next); err != nil {
+		return nil, from, err
+	}
+	return j.Journal.Read(ctx, from)
+}
+
+// An instance that has to stop during a checkpoint abandons it first, whether its next records were trimmed or its last ones lost.
+func TestEndDuringCheckpoint(t *testing.T) {
+	const applied = 3
+	for action, loseRecords := range map[string]func(*world){
+		trace.NoticeRewind: func(w *world) { w.mem.Rewind(applied - 1) },
+		trace.OutOfRange: func(w *world) {
+			_, err := w.mem.Append(w.ctx, []byte("never read"))
+			require.NoError(w.t, err)
+		},
+	} {
+		t.Run(action, func(t *testing.T) {
+			w := newWorld(t, mutation{})
+			w.journal = outrun{w.mem, applied}
+			paused, reached, resume := pausing("mid-copy")
+			a := w.start("", paused)
+			t.Cleanup(resume)
+			a.fill("a", applied)
+			made := make(chan error, 1)
+			go func() { _, err := a.Checkpoint(w.ctx); made <- err }()
+			<-reached
+			loseRecords(w)
+			require.Eventually(t, func() bool { return !a.IsReady() }, patience, time.Millisecond)
+			resume()
+			<-made // it may have ended before it saw the cancellation
+			<-a.Done()
+			events, err := trace.Read(strings.NewReader(w.lines.String()))
+			require.NoError(t, err)
+			require.Equal(t, action, events[len(events)-1].Action)
+			w.validate()
+		})
+	}
 }

@@ -31,6 +31,8 @@ func (i *Instance) Checkpoint(ctx context.Context) (checkpoint.Commit, error) {
 	if i.cfg.Objects == nil {
 		return checkpoint.Commit{}, ErrNoStore
 	}
+	i.checkpointing.RLock()
+	defer i.checkpointing.RUnlock()
 	if !i.IsReady() {
 		// An instance that is behind, or stuck at a record, has nothing that others lack.
 		return checkpoint.Commit{}, ErrNotReady
