@@ -29,12 +29,15 @@ var findings = map[string]string{
 	"trace check traces/rejected/":         "cannot result from a crash",
 }
 
+// editSection matches the section of the README whose commands follow an edit. TestEditOfTheReadme runs those.
+var editSection = regexp.MustCompile(`(?s)\n## Break a rule\n.*?\n## `)
+
 // printedCommands returns the distinct commands of the pages that a new user reads first, in order.
 func printedCommands(t *testing.T) (commands []string) {
 	for _, page := range []string{"README.md", "docs/tutorial.md"} {
 		text, err := os.ReadFile(page)
 		require.NoError(t, err)
-		matches := printedCommand.FindAllStringSubmatch(string(text), -1)
+		matches := printedCommand.FindAllStringSubmatch(editSection.ReplaceAllString(string(text), ""), -1)
 		require.NotEmpty(t, matches, page)
 		for _, m := range matches {
 			if !slices.Contains(commands, m[1]) {
@@ -68,6 +71,26 @@ func TestPrintedCommands(t *testing.T) {
 			}
 			assert.NoError(t, err, "%s", output)
 		})
+	}
+}
+
+// The proof and the checker refuse the README's edit, and print the lines that it shows. Line numbers may differ.
+func TestEditOfTheReadme(t *testing.T) {
+	testlevel.Require(t, testlevel.Merge)
+	c := newWorkCopy(t)
+	_ = os.CopyFS(filepath.Join(c.dir, "out", "z3"), os.DirFS(filepath.Join(root, "out", "z3"))) // if it is missing, make solver installs it
+	out, err := c.run("go build -o bin/ ./cmd/quorate; make solver")
+	require.NoError(t, err, out)
+	section := editSection.FindString(c.read("README.md"))
+	c.follow(section)
+	blocks := regexp.MustCompile("(?s)```text\n\\$ (.*?)\n(.*?)```").FindAllStringSubmatch(section, -1)
+	require.Len(t, blocks, 2)
+	lineNumber := regexp.MustCompile(`\.go:\d+`)
+	for _, block := range blocks {
+		out := lineNumber.ReplaceAllString(c.fails(block[1]), ".go")
+		for shown := range strings.SplitSeq(lineNumber.ReplaceAllString(block[2], ".go"), "…\n") {
+			assert.Contains(t, out, shown, block[1])
+		}
 	}
 }
 
