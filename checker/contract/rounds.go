@@ -18,9 +18,10 @@ type Round[R, M, G comparable] interface {
 
 	// Claims returns the properties that sorting does not preserve, and the goals that a pass must reach.
 	Claims() (unchecked, goals PropSet)
-	// Audit tests the conditions of the method on all that the search has met so far, and returns the first that has failed,
-	// or "". The search is reduced by the renamings. If isCanceled returns true, Audit may leave its work unfinished.
-	Audit(renamings []Perm, isCanceled func() bool) (refusal string)
+	// Audit returns a function that tests the conditions of the method on all that the search has met so far, and returns the first
+	// that has failed, or "". The search is reduced by the renamings. It may go on while the function runs on another goroutine, but
+	// Audit, Untaken and Fallback must wait for that. If isCanceled returns true, the function may leave its work unfinished.
+	Audit(renamings []Perm, isCanceled func() bool) (run func() (refusal string))
 	// Untested names a condition that Audit cannot test, or is "". The search then still looks for a counterexample, but is no pass.
 	Untested() (refusal string)
 	// Untaken names the actions that neither the search nor Audit has taken so far. A pass says nothing of those.

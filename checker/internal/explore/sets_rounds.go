@@ -1,6 +1,7 @@
 package explore
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"strings"
@@ -16,10 +17,6 @@ import (
 //	violated  the System itself has replayed a counterexample (sets_replay.go)
 //	holds     no first state is new, the Round's audit has passed, and its goals are reached
 //	refused   otherwise
-
-// roundsBeforeAudit is the number of rounds before a first audit, which saves the rest of most searches that would be refused.
-// It does not come sooner, since a condition often fails because of a bug, and a counterexample helps more than a refusal.
-const roundsBeforeAudit = 4
 
 // searchRounds tries a System's Round, and then its fallbacks, until one is not refused.
 func searchRounds(spec *Erased, system *interned, opt Options) (*report.Result, error) {
@@ -54,17 +51,24 @@ func searchRound(spec *Erased, system *interned, round *round, opt Options) (*re
 	wanted = wanted.Without(round.unchecked)
 
 	opt.Properties = nil // the method rests on all guarantees, so a pass of some needs them all
+	ctx := ContextOf(&opt)
+	searching, abandon := context.WithCancel(ctx)
+	defer abandon()
+	opt.Context = searching
 	one := intern(round.system)
 	s, err := newSetsRun(Erase[Tuple](one), one, opt)
 	if err != nil {
 		return nil, err
 	}
-	ctx := ContextOf(&opt)
-	ends := newNumberedRound(round, s.sys, func() string {
-		return round.audit(s.renamings, func() bool { return ctx.Err() != nil })
-	})
+	audits := &audits{isSerial: opt.Workers == 1, abandon: abandon, prepare: func() func() string {
+		return round.audit(s.renamings, func() bool { return searching.Err() != nil })
+	}}
+	ends := newNumberedRound(round, s.sys, audits)
 	s.run(wanted, ends)
 	defer s.search.Free()
+	if audits.hasAbandoned() { // how far the search got meanwhile is chance, and must not decide the verdict
+		s.found.Violated, s.found.LimitedBy = contract.PropSet{}, sets.Abandoned
+	}
 
 	suspected := s.found.Violated
 	s.found.Violated = suspected.And(wanted)
@@ -76,7 +80,7 @@ func searchRound(spec *Erased, system *interned, round *round, opt Options) (*re
 	}
 
 	if len(violations) == 0 && (s.isComplete() || suspected.Any()) {
-		ends.refusal = ends.auditAll()
+		audits.runRest()
 	}
 	outcome := &report.Rounds{Searched: s.found.Rounds, Unchecked: propertyNames(info, round.unchecked)}
 	var tested *report.Samples
@@ -103,8 +107,8 @@ func refusalOf(s *setsRun, ends *numberedRound, suspected, wanted contract.PropS
 	name := func(set contract.PropSet) string { return s.Info.Properties[set.Lowest()].Name }
 	missed := ends.goals.Without(s.found.Reached)
 	switch {
-	case ends.refusal != "":
-		return ends.refusal
+	case ends.audits.refusal != "":
+		return ends.audits.refusal
 	case suspected.And(wanted).Any():
 		return fmt.Sprintf("%s seems to be violated within %d rounds, but no behaviour of the model was found that replays this",
 			name(suspected.And(wanted)), s.found.Rounds)

@@ -22,7 +22,7 @@ type round struct {
 	untaken          func() []string
 	rest             [numKinds]func(dst, x value) contract.RoundSet
 	renumber         [numKinds]func(dst, x value, used contract.RoundSet)
-	audit            func(renamings []contract.Perm, isCanceled func() bool) string
+	audit            func(renamings []contract.Perm, isCanceled func() bool) func() string
 	fallback         func() *round
 	roundOf          func(r value) int
 	isIncidental     func(m value) bool
@@ -61,14 +61,11 @@ type numberedRound struct {
 	uses       [numKinds]map[uint32]contract.RoundSet
 	renumbered [numKinds]map[uint64]uint32
 
-	// auditAll returns the first condition that has failed, and refusal is its last result.
-	auditAll func() string
-	refusal  string
-	ended    int
+	audits *audits
 }
 
-func newNumberedRound(r *round, sys *numberedSystem, auditAll func() string) *numberedRound {
-	n := &numberedRound{round: r, sys: sys, auditAll: auditAll}
+func newNumberedRound(r *round, sys *numberedSystem, audits *audits) *numberedRound {
+	n := &numberedRound{round: r, sys: sys, audits: audits}
 	for kind := range numKinds {
 		n.rests[kind], n.uses[kind], n.renumbered[kind] = map[uint32]uint32{}, map[uint32]contract.RoundSet{}, map[uint64]uint32{}
 	}
@@ -94,11 +91,8 @@ func (n *numberedRound) Next(ghost uint32, rests sets.Processes) (uint32, sets.P
 }
 
 // Continues implements sets.Rounds.
-func (n *numberedRound) Continues() bool {
-	if n.ended++; n.ended == roundsBeforeAudit {
-		n.refusal = n.auditAll()
-	}
-	return n.refusal == ""
+func (n *numberedRound) Continues(violated contract.PropSet) bool {
+	return n.audits.afterRound(violated)
 }
 
 func (n *numberedRound) restOf(c *component, id uint32) uint32 {
