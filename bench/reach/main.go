@@ -1,7 +1,7 @@
 // Reach measures which statements of the replica and its programs the judged runs of make check reach, and how many
 // mutations of them they catch.
 //
-// It asks make for the steps of check-impl, and repeats those that run the shipped code in a build with counters. Unit tests
+// It reads the steps of check-impl, and repeats those that run the shipped code in a build with counters. Unit tests
 // and benchmarks do not count: they reach code, but neither the specification nor a simulation judges what it does there.
 // It prints the share of each package, lists the other blocks in missing.txt, and fails if a share has fallen.
 //

@@ -9,21 +9,29 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/internal/shared/checksteps"
 )
 
-func TestParseSteps(t *testing.T) {
-	steps, err := parseSteps(`mkdir -p out
-step|runs|bin/tracegen sim -out out/check
-step|walk|TESTLEVEL=merge go test -run 'A|B' ./walk
-step|stored|bin/quorate trace check traces/recorded
-`)
+func TestSelectSteps(t *testing.T) {
+	steps, err := selectSteps([]checksteps.Step{
+		{Title: "runs", Command: "bin/tracegen sim -out out/check"},
+		{Title: "walk", Command: "TESTLEVEL=merge go test -run Walk ./walk"},
+		{Title: "stored", Command: "bin/quorate trace check traces/recorded"},
+	})
 	require.NoError(t, err)
-	assert.Equal(t, []step{{"runs", "bin/tracegen sim -out out/check"}, {"walk", "TESTLEVEL=merge go test -run 'A|B' ./walk"}}, steps)
+	assert.Equal(t, []step{{"runs", "bin/tracegen sim -out out/check"}, {"walk", "TESTLEVEL=merge go test -run Walk ./walk"}}, steps)
 
-	_, err = parseSteps("step|real|bin/kraftd start\n")
+	_, err = selectSteps([]checksteps.Step{{Title: "real", Command: "bin/kraftd start"}})
 	assert.ErrorContains(t, err, "cannot count", "a new kind of step must not be left out silently")
-	_, err = parseSteps("mkdir -p out\n")
+	_, err = selectSteps(nil)
 	assert.ErrorContains(t, err, "no step")
+
+	steps, err = stepsOfCheck("../..")
+	require.NoError(t, err)
+	for _, s := range steps {
+		assert.NotContains(t, s.command, "$", "only make sets variables")
+	}
 }
 
 // stored returns a workspace in which a step has passed.

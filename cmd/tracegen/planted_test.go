@@ -2,24 +2,24 @@ package main
 
 import (
 	"bytes"
-	"os"
 	"os/exec"
-	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/quorate/quorate/internal/shared/checksteps"
 	"github.com/quorate/quorate/internal/shared/planted"
 	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // TestPlantedFaults plants each fault in turn, and runs the simulations of make check, one of which must fail.
 func TestPlantedFaults(t *testing.T) {
-	makefile, err := os.ReadFile("../../Makefile")
+	steps, err := checksteps.OfImplementation("../..")
 	require.NoError(t, err)
-	commands := regexp.MustCompile(`bin/tracegen (sim -programs .* -out out/check[/a-z]*)\)`).FindAllSubmatch(makefile, -1)
-	require.NotEmpty(t, commands, "the Makefile has no such step")
+	steps = slices.DeleteFunc(steps, func(s checksteps.Step) bool { return !strings.HasPrefix(s.Command, "bin/tracegen sim -programs ") })
+	require.NotEmpty(t, steps, "make check has no such step")
 	for _, f := range planted.Read(t, "testdata/planted-faults.json") {
 		t.Run(f.Name, func(t *testing.T) {
 			testlevel.Require(t, testlevel.Release)
@@ -27,8 +27,8 @@ func TestPlantedFaults(t *testing.T) {
 				t.Skip("missed: " + f.Missed)
 			}
 			program := planted.Build(t, "cmd/tracegen", f.Sources(t))
-			for _, command := range commands {
-				run := exec.Command(program, append(strings.Fields(string(command[1])), "-exact=false")...)
+			for _, step := range steps {
+				run := exec.Command(program, append(strings.Fields(step.Command)[1:], "-exact=false")...)
 				run.Dir = t.TempDir()
 				output, err := run.CombinedOutput()
 				if err == nil {

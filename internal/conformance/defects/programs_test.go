@@ -5,13 +5,14 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/quorate/quorate/internal/shared/checksteps"
 	"github.com/quorate/quorate/internal/shared/overlay"
 	"github.com/quorate/quorate/internal/shared/planted"
 	"github.com/quorate/quorate/internal/shared/testlevel"
@@ -97,12 +98,17 @@ func (s simulator) run(t *testing.T, defect string, damage bool, seed int) (fail
 
 // seedsOfCheck returns the number of ordinary runs and of damage trials in make check.
 func seedsOfCheck(t *testing.T) (ordinary, damage int) {
-	makefile, err := os.ReadFile(filepath.Join(root(t), "Makefile"))
+	steps, err := checksteps.OfImplementation(root(t))
 	require.NoError(t, err)
-	lines := regexp.MustCompile(`sim -programs all .* -seeds 1-(\d+) .* -out out/check(/damage)?\)`).FindAllSubmatch(makefile, -1)
-	require.Len(t, lines, 2)
-	fmt.Sscan(string(lines[0][1]), &ordinary)
-	fmt.Sscan(string(lines[1][1]), &damage)
+	seeds := map[string]int{}
+	for _, s := range steps {
+		if _, rest, ok := strings.Cut(s.Command, " -seeds 1-"); ok {
+			seeds[s.Name], err = strconv.Atoi(strings.Fields(rest)[0])
+			require.NoError(t, err)
+		}
+	}
+	ordinary, damage = seeds["programs"], seeds["damage"]
+	require.Positive(t, min(ordinary, damage))
 	return ordinary, damage
 }
 

@@ -3,13 +3,12 @@ package defects
 import (
 	"os"
 	"os/exec"
-	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/quorate/quorate/internal/shared/checksteps"
 	"github.com/quorate/quorate/internal/shared/planted"
 	"github.com/quorate/quorate/internal/shared/testlevel"
 )
@@ -55,11 +54,12 @@ var subjectFaults = []planted.Fault{
 
 // runsOfCheck returns the commands by which make check runs the shipped code.
 func runsOfCheck(t *testing.T) (commands []string) {
-	makefile, err := os.ReadFile(filepath.Join(root(t), "Makefile"))
+	steps, err := checksteps.OfImplementation(root(t))
 	require.NoError(t, err)
-	step := regexp.MustCompile(`call brief,[^,]*,(?:TESTLEVEL=merge )?((?:bin/tracegen|go test) .*)\)`)
-	for _, line := range step.FindAllSubmatch(makefile, -1) {
-		commands = append(commands, string(line[1]))
+	for _, s := range steps {
+		if !strings.HasPrefix(s.Command, "bin/quorate ") {
+			commands = append(commands, strings.TrimPrefix(s.Command, "TESTLEVEL=merge "))
+		}
 	}
 	require.NotEmpty(t, commands)
 	return commands

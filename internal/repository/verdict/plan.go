@@ -33,14 +33,14 @@ type check struct {
 }
 
 // recipesOfCheck are the files that decide how make check builds and runs its programs.
-var recipesOfCheck = []string{"Makefile", "tools/make/settings.mk", "tools/make/scripts", "cmd/quorate/main.go"}
+var recipesOfCheck = []string{"Makefile", "tools/make/settings.mk", "tools/make/check*", "tools/make/scripts", "cmd/quorate/main.go"}
 
 // checks lists them. The command quorate imports nearly everything, so they name only its files that they run, and the
 // packages that do the work.
 var checks = []check{
 	{
 		target: "stale-faults",
-		paths:  []string{"impl", "spec", "internal/node", "internal/shared/planted", "internal/conformance/defects", "Makefile"},
+		paths:  []string{"impl", "spec", "internal/node", "internal/shared/planted", "internal/conformance/defects", "tools/make/check-steps.txt"},
 		names:  []string{"*-faults.json", "*-fixes.json"},
 	},
 	{target: "check-spec", packages: []string{"spec/quorate"}, paths: recipesOfCheck},
