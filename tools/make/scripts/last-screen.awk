@@ -1,7 +1,8 @@
 # Usage: awk -f last-screen.awk GOALS REPORT
 #
 # Prints the last screen of make check: the overview that ends the report of quorate check, with the goals that the
-# implementation has reached. The report gets those too. GOALS has lines of three kinds:
+# implementation has reached. The report also gets the names of those that it has not.
+# GOALS has lines of three kinds:
 #
 #	goals reached: election 13/13, commit 11/12
 #	goal missed: NAME: its description
@@ -30,7 +31,7 @@ shown && /^subject  / {
 
 in_table && $0 == "" {
 	in_table = 0
-	print "\n" explain_goals()
+	print "\nGoals are cases that the specification names, and that tests led the real code into."
 	next
 }
 
@@ -52,7 +53,7 @@ END {
 		print "check: FAILED: the report has no table, or a subject has no count of goals"
 		exit 1
 	}
-	print "The full report, with all guarantees, bounds and assumptions, is in " ARGV[2] "."
+	print ARGV[2] " has all guarantees, bounds, shortcuts and assumptions."
 	printf "\nGoals that the implementation reached:%s.\n%s", goals, explain_goals() >>ARGV[2]
 	print "Not covered: larger models (make check-deep), the proof (make prove), more runs (make simulate trace)," >>ARGV[2]
 	print "  and docs/architecture.md, \"What is not here\"." >>ARGV[2]
