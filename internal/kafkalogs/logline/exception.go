@@ -24,11 +24,42 @@ type StackTrace struct {
 
 const maxChain = 8
 
-// exceptionClass matches the class of an exception. People leave out the package, and bareClass matches the rest.
-var (
-	exceptionClass = regexp.MustCompile(`^(?:[a-z]\w*\.)+(?:[A-Z][\w$]*(?:Exception|Error|Throwable)|TerseFailure)(?:\$\w+)?$`)
-	bareClass      = regexp.MustCompile(`^[A-Z]\w+Exception$`)
-)
+// bareClass matches the class of an exception whose package someone has left out.
+var bareClass = regexp.MustCompile(`^[A-Z]\w+Exception$`)
+
+// isExceptionClass reports whether a word is the class of an exception, or a class within that, with its package.
+func isExceptionClass(word string) bool {
+	dot := strings.LastIndexByte(word, '.')
+	if dot < 0 {
+		return false
+	}
+	for part := range strings.SplitSeq(word[:dot], ".") {
+		if !isWord(part) || !isLower(part[0]) {
+			return false
+		}
+	}
+	name := word[dot+1:]
+	inner := strings.LastIndexByte(name, '$')
+	return isExceptionName(name) || inner >= 0 && isWord(name[inner+1:]) && isExceptionName(name[:inner])
+}
+
+func isExceptionName(name string) bool {
+	if name == "" || name[0] < 'A' || name[0] > 'Z' || !isWord(strings.ReplaceAll(name, "$", "")) {
+		return false
+	}
+	rest := name[1:]
+	return name == "TerseFailure" || strings.HasSuffix(rest, "Exception") || strings.HasSuffix(rest, "Error") || strings.HasSuffix(rest, "Throwable")
+}
+
+// isWord reports whether s consists of one or more ASCII letters, digits and underscores.
+func isWord(s string) bool {
+	for _, c := range []byte(s) {
+		if !isLower(c|0x20) && (c < '0' || c > '9') && c != '_' {
+			return false
+		}
+	}
+	return s != ""
+}
 
 func containsAny(s string, parts ...string) bool {
 	return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(s, part) })
@@ -48,9 +79,9 @@ func ExceptionIn(s string) string {
 		}
 		class, hasColon := strings.CutSuffix(s[at:end], ":")
 		switch {
-		case !hasColon && end == last && exceptionClass.MatchString(class):
+		case !hasColon && end == last && isExceptionClass(class):
 			return s[at:]
-		case hasColon && strings.HasPrefix(s[end:], " ") && (exceptionClass.MatchString(class) || at == 0 && bareClass.MatchString(class)):
+		case hasColon && strings.HasPrefix(s[end:], " ") && (isExceptionClass(class) || at == 0 && bareClass.MatchString(class)):
 			line, _, _ := strings.Cut(s[at:], "\n")
 			return line
 		}

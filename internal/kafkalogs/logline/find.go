@@ -90,6 +90,16 @@ const StatusLogger = "StatusLogger"
 // threadAndClass matches what Strimzi's and similar layouts put between the level and the message.
 var threadAndClass = regexp.MustCompile(`^(?:\[[^\]]*\] +)?([\w.$]+)(?::\d+)? +[-:] `)
 
+// cutThreadAndClass removes a match of threadAndClass, and returns its class without the package.
+func cutThreadAndClass(text string) (class, rest string) {
+	if head := text[:min(len(text), 200)]; containsAny(head, " - ", " : ") { // that is much faster than the expression
+		if m := threadAndClass.FindStringSubmatch(head); m != nil {
+			return m[1][strings.LastIndexByte(m[1], '.')+1:], text[len(m[0]):]
+		}
+	}
+	return "", text
+}
+
 // inText is like find, for a line that is not JSON.
 func inText(s string) (l Entry, ok bool) {
 	l.Node, l.Text = -1, s
@@ -115,9 +125,7 @@ func inText(s string) (l Entry, ok bool) {
 		head, l.Text = s[max(0, begin-Longest):begin], s[end:]
 	} else if l.Node = -1; level != "" {
 		head, l.Text = s[:afterLevel], strings.TrimLeft(s[afterLevel:], " \t]:|")
-		if m := threadAndClass.FindStringSubmatch(l.Text[:min(len(l.Text), 200)]); m != nil {
-			l.Logger, l.Text = m[1][strings.LastIndexByte(m[1], '.')+1:], l.Text[len(m[0]):]
-		}
+		l.Logger, l.Text = cutThreadAndClass(l.Text)
 	} else if exit, ok := inExit(s); ok && (thrown == "" || strings.Contains(exit.Text, thrown)) {
 		return exit, ok
 	} else if thrown != "" {

@@ -25,7 +25,24 @@ var (
 )
 
 func trimPrefix(line string) string {
-	return line[len(linePrefix.FindString(line[:min(len(line), Longest)])):]
+	head := line[:min(len(line), Longest)]
+	if !mayHavePrefix(head) {
+		return line
+	}
+	return line[len(linePrefix.FindString(head)):]
+}
+
+// mayHavePrefix reports whether a line has a part of some match of linePrefix. It is much faster than that expression.
+func mayHavePrefix(line string) bool {
+	if line == "" || line[0] <= ' ' || containsAny(line, "|", "[pod/", "STD", "]:") {
+		return true
+	}
+	for part := range strings.SplitSeq(line, ":") {
+		if len(part) == 2 && Digits(part) == part { // the minutes of a time
+			return true
+		}
+	}
+	return false
 }
 
 // NamesException reports whether a message contains an exception, with or without its package.

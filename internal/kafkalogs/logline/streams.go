@@ -77,7 +77,7 @@ func (s *streams) cutSource(line string) (source, rest string) {
 			return trimmed, strings.TrimPrefix(line[len(name)+1:], " ")
 		}
 		// Any text may begin with such words, so they are a prefix only if a date follows them, or has done so before.
-		if m := namePrefix.FindStringSubmatch(head); m != nil {
+		if m := findNamePrefix(head); m != nil {
 			if prefix, date := m[1], m[2]; date != "" || s.bySource[prefix] != nil {
 				return prefix, line[len(prefix):]
 			}
@@ -97,6 +97,14 @@ var (
 	// syslogPrefix matches the date, the host and a program without a process id.
 	syslogPrefix = regexp.MustCompile(`^[A-Z][a-z]{2} [ \d]\d ` + timeOfDay + ` (\S+ [\w.-]+): `)
 )
+
+// findNamePrefix returns the groups of namePrefix. It skips the expression for the line of an exception, on which that is slow.
+func findNamePrefix(line string) []string {
+	if word, _, _ := strings.Cut(line, " "); strings.Contains(word, ":") && !containsAny(word, ".log", ".out") {
+		return nil
+	}
+	return namePrefix.FindStringSubmatch(line)
+}
 
 // objectSource returns the values of the source fields in a line of JSON, at any depth.
 func objectSource(line string) string {
