@@ -1,0 +1,64 @@
+//go:build unix
+
+package repository
+
+// This file runs the make files of make check on tables of small steps.
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/quorate/quorate/internal/shared/checksteps"
+)
+
+// runSteps runs a table of steps with some settings of make, and returns the standard output and the collected lines about goals.
+func runSteps(t *testing.T, table string, settings ...string) (output, goals string, err error) {
+	dir := t.TempDir()
+	require.NoError(t, os.CopyFS(filepath.Join(dir, "tools/make"), os.DirFS(filepath.Join(root, "tools/make"))))
+	for name, text := range map[string]string{
+		checksteps.File: table,
+		"Makefile":      "include tools/make/settings.mk tools/make/check.mk\nsteps:\n\t@$(call run_steps,spec|impl)\n",
+		// It ends only if the step that creates the file runs meanwhile.
+		"await": "for i in $(seq 600); do [ -e $1 ] && exit 0; sleep 0.1; done; exit 1",
+	} {
+		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644))
+	}
+	command := exec.CommandContext(t.Context(), "make", append([]string{"--no-print-directory", "steps", "MEMORY=16384"}, settings...)...)
+	command.Dir = dir
+	printed, err := command.Output()
+	collected, _ := os.ReadFile(filepath.Join(dir, "out/goals.txt")) // it is missing if the first step fails
+	return string(printed), string(collected), err
+}
+
+func TestStepsPrintInTheirOrder(t *testing.T) {
+	const table = `spec | first |       | sh -c 'sh await third && echo live'
+impl | second | slow  | sh -c 'sh await third && echo goals reached: a 1/1'
+impl | third  | quick | sh -c 'echo hidden && echo goal missed: b && touch third'
+`
+	output, goals, err := runSteps(t, table, "JOBS=3")
+	require.NoError(t, err)
+	assert.Regexp(t, `^live\nslow +ok\nquick +ok\n$`, output)
+	assert.Equal(t, "goals reached: a 1/1\ngoal missed: b\n", goals)
+
+	output, _, err = runSteps(t, table, "JOBS=3", "DETAILS=1")
+	require.NoError(t, err)
+	assert.Contains(t, output, "ok\nhidden\n")
+}
+
+func TestOnlyTheFirstFailedStepIsShown(t *testing.T) {
+	const table = `spec | first |       | echo live
+impl | second | fails | sh -c 'sleep 0.2; echo its cause; exit 1'
+impl | third  | too   | sh -c 'echo another cause; exit 1'
+impl | fourth | holds | true
+`
+	for _, jobs := range []string{"JOBS=1", "JOBS=2", "JOBS=8"} {
+		output, _, err := runSteps(t, table, jobs)
+		assert.Error(t, err, jobs)
+		assert.Regexp(t, `^live\nfails +FAILED\nits cause\n$`, output, jobs)
+	}
+}
