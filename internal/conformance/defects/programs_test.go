@@ -141,10 +141,10 @@ func TestPublishedFaults(t *testing.T) {
 				}
 			}
 			if d.Name == "corrupt-as-torn" {
-				t.Skip("missed, as docs/evidence.md says")
+				t.Skip("missed, as internal/conformance/README.md says")
 			}
 			t.Errorf("no run fails, although %s", d.What)
 		})
 	}
-	require.LessOrEqual(t, len(missedByCheck), 5, "make check finds fewer than docs/evidence.md says, and misses %v", missedByCheck)
+	require.LessOrEqual(t, len(missedByCheck), 5, "make check finds fewer than internal/conformance/README.md says, and misses %v", missedByCheck)
 }
