@@ -139,6 +139,10 @@ func TestChoose(t *testing.T) {
 	require.Equal(t, []string{"quorate", "etcd", "hashicorp", "baseline"}, o.names)
 	require.NoError(t, o.choose("etcd,baseline", "1"))
 	require.Equal(t, []string{"etcd", "baseline"}, o.names)
+	table := options{pattern: "table", against: "old"}
+	require.NoError(t, table.choose("", ""))
+	require.Subset(t, table.names, []string{embedded, embedded + other, etcdSync, bare})
+	require.NotContains(t, table.names, bare+other)
 	require.ErrorContains(t, o.choose("zookeeper", "1"), `unknown quorum "zookeeper"; known: quorate, quorate-plain, etcd, etcd-sync, hashicorp, baseline`)
 	require.ErrorContains(t, (&options{pattern: "writer=1"}).choose("", ""), `no workload matches "writer=1"`)
 	require.ErrorContains(t, o.choose("", "0"), `number of writers "0"`)
