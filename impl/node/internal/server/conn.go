@@ -331,9 +331,10 @@ func (c *Conn) read() (known bool) {
 			end()
 			continue
 		}
+		// Any request may be the first of a voter, since an observer keeps its connection when it is promoted.
+		c.evictOldest(c.s.limiter.proven(c, req.Message.From.ID))
 		if !c.proven {
 			c.proven = true
-			c.evictOldest(c.s.limiter.proven(c, req.Message.From.ID))
 			if connected := c.s.cfg.Connected; connected != nil {
 				connected(req.Message.From.ID, c.raw.RemoteAddr())
 			}
