@@ -54,6 +54,7 @@ type Pipeliner interface {
 // Sharer is implemented by Hooks that send the same records on many connections without reading them for each.
 type Sharer interface {
 	// SharedRecords returns the records of a Fetch response, with the arguments of [log.Log.Read], or nil if the
-	// driver should read them. The driver does not modify the span, and uses it only until SendResponse.
+	// driver should read them. The driver does not modify the span, and uses it only until SendResponse. If it has
+	// a Loan, the message has no Records, and the hooks must send and return the loan.
 	SharedRecords(conn core.ConnID, from int64, maxBytes int, upTo int64) (*log.Span, error)
 }

@@ -18,7 +18,7 @@ func (d *Driver) sendResponse(op *core.Op, h Hooks) error {
 	}
 	if isPipelined := op.Message.Window > 0; isPipelined && d.span != nil { // the next response begins where this one ends
 		d.served = append(d.served, core.Input{
-			Kind: core.InputFetchServed, Conn: op.Conn, End: core.Offset(d.span.End), Size: int64(len(d.span.Bytes)),
+			Kind: core.InputFetchServed, Conn: op.Conn, End: core.Offset(d.span.End), Size: int64(d.span.Size()),
 		})
 	}
 	d.span = nil

@@ -2,6 +2,7 @@ package log
 
 import (
 	"slices"
+	"sync/atomic"
 
 	"github.com/quorate/quorate/internal/node/observe"
 	"github.com/quorate/quorate/traces/event"
@@ -17,7 +18,7 @@ const (
 // tail caches the last append, and a leader's large ones just before it, because followers and the state machine read
 // them next.
 type tail struct {
-	appends []cachedAppend // consecutive, oldest first
+	appends []*cachedAppend // consecutive, oldest first
 	bytes   int
 }
 
@@ -25,6 +26,8 @@ type cachedAppend struct {
 	base, end int64
 	bytes     []byte
 	runs      []event.Run
+	// loans counts the loans that have not been returned. It rises only under Log.mu, and bytes are reused only if it is 0.
+	loans atomic.Int32
 }
 
 // makeRoom drops the appends that must not precede a new one. It returns an empty buffer for reuse, which may be nil.
@@ -34,8 +37,11 @@ func (t *tail) makeRoom(size int, base int64) (spare []byte) {
 	// Earlier appends stay only if the new one directly follows a large one. A truncation thus drops them all.
 	continues := n > 0 && t.appends[n-1].end == base && len(t.appends[n-1].bytes) > largeAppend
 	for len(t.appends) > 0 && (!continues || t.bytes+size > maxTail) {
-		spare = t.appends[0].bytes
-		t.bytes -= len(spare)
+		oldest := t.appends[0]
+		if oldest.loans.Load() == 0 {
+			spare = oldest.bytes
+		}
+		t.bytes -= len(oldest.bytes)
 		t.appends = slices.Delete(t.appends, 0, 1)
 	}
 	return spare[:0]
@@ -43,23 +49,67 @@ func (t *tail) makeRoom(size int, base int64) (spare []byte) {
 
 // add takes over the bytes of an append.
 func (t *tail) add(b []byte, done Appended) {
-	t.appends = append(t.appends, cachedAppend{done.Base, done.End, b, slices.Clone(done.Runs)})
+	t.appends = append(t.appends, &cachedAppend{base: done.Base, end: done.End, bytes: b, runs: slices.Clone(done.Runs)})
 	t.bytes += len(b)
 }
 
-// fill copies the batches between the offsets of a span into it, if those are whole appends of the tail.
-func (t *tail) fill(span *Span, size int) bool {
-	first := slices.IndexFunc(t.appends, func(a cachedAppend) bool { return a.base == span.Base })
-	last := slices.IndexFunc(t.appends, func(a cachedAppend) bool { return a.end == span.End })
+// cover returns the appends between the offsets of a span, and sets its runs. It returns nil unless those are whole appends
+// of the tail.
+func (t *tail) cover(span *Span) []*cachedAppend {
+	first := slices.IndexFunc(t.appends, func(a *cachedAppend) bool { return a.base == span.Base })
+	last := slices.IndexFunc(t.appends, func(a *cachedAppend) bool { return a.end == span.End })
 	if first < 0 || last < first {
-		return false
+		return nil
 	}
-	span.Bytes = slices.Grow(span.Bytes, size)
-	for _, a := range t.appends[first : last+1] {
-		span.Bytes = append(span.Bytes, a.bytes...)
+	appends := t.appends[first : last+1]
+	for _, a := range appends {
 		for _, run := range a.runs {
 			span.Runs = event.AppendRun(span.Runs, run)
 		}
 	}
+	return appends
+}
+
+// fill copies the batches between the offsets of a span into it, if the tail covers them.
+func (t *tail) fill(span *Span, size int) bool {
+	appends := t.cover(span)
+	if appends == nil {
+		return false
+	}
+	span.Bytes = slices.Grow(span.Bytes, size)
+	for _, a := range appends {
+		span.Bytes = append(span.Bytes, a.bytes...)
+	}
 	return true
+}
+
+// lend is fill without the copy.
+func (t *tail) lend(span *Span, size int) bool {
+	appends := t.cover(span)
+	if appends == nil {
+		return false
+	}
+	span.Loan = &Loan{size: size, appends: slices.Clone(appends)}
+	for _, a := range appends {
+		a.loans.Add(1)
+		span.Loan.Parts = append(span.Loan.Parts, a.bytes)
+	}
+	return true
+}
+
+// Loan is batches in the memory of a log. They stay valid until Return, whatever happens to the log.
+type Loan struct {
+	// Parts are the batches, in order. They must not be modified.
+	Parts [][]byte
+
+	size    int
+	appends []*cachedAppend
+}
+
+// Return lets the log reuse the memory. The garbage collector frees that of a loan which is never returned.
+func (l *Loan) Return() {
+	for _, a := range l.appends {
+		a.loans.Add(-1)
+	}
+	l.Parts, l.appends = nil, nil
 }

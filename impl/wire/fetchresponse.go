@@ -10,20 +10,25 @@ import (
 // nested slices for each response. A test compares it with kmsg. All served versions, 13 to 18, have the same
 // layout.
 func (c *Codec) appendFetchResponse(dst []byte, version int16, m *core.Message) []byte {
-	return c.appendAfterRecords(append(appendBeforeRecords(dst, m), m.Records...), version, m)
+	return c.appendAfterRecords(append(appendBeforeRecords(dst, m, len(m.Records)), m.Records...), version, m)
 }
 
 // AppendWithoutRecords is [Codec.AppendResponse] for a Fetch response whose records the caller does not want copied.
 // The frame is complete once they are inserted at the returned position.
 func (c *Codec) AppendWithoutRecords(dst []byte, h Header, m *core.Message) (frame []byte, at int) {
+	return c.AppendAroundRecords(dst, h, m, len(m.Records))
+}
+
+// AppendAroundRecords is [Codec.AppendWithoutRecords] for records of a given size, which need not be in m.
+func (c *Codec) AppendAroundRecords(dst []byte, h Header, m *core.Message, size int) (frame []byte, at int) {
 	dst, start := beginFrame(dst)
-	dst = appendBeforeRecords(tagFetch(appendResponseHeader(dst, h), m), m)
+	dst = appendBeforeRecords(tagFetch(appendResponseHeader(dst, h), m), m, size)
 	frame = c.appendAfterRecords(dst, h.Version, m)
-	binary.BigEndian.PutUint32(frame[start:], uint32(len(frame)-start-4+len(m.Records)))
+	binary.BigEndian.PutUint32(frame[start:], uint32(len(frame)-start-4+size))
 	return frame, len(dst)
 }
 
-func appendBeforeRecords(dst []byte, m *core.Message) []byte {
+func appendBeforeRecords(dst []byte, m *core.Message, size int) []byte {
 	be := binary.BigEndian
 	dst = be.AppendUint32(dst, 0) // throttle time
 	dst = be.AppendUint16(dst, 0) // top-level error
@@ -38,7 +43,7 @@ func appendBeforeRecords(dst []byte, m *core.Message) []byte {
 	dst = be.AppendUint64(dst, 0)       // log start offset
 	dst = append(dst, 0)                // aborted transactions: null
 	dst = be.AppendUint32(dst, 1<<32-1) // preferred read replica: -1
-	return binary.AppendUvarint(dst, uint64(len(m.Records))+1)
+	return binary.AppendUvarint(dst, uint64(size)+1)
 }
 
 func (c *Codec) appendAfterRecords(dst []byte, version int16, m *core.Message) []byte {

@@ -117,11 +117,16 @@ func (t *Tracker) replica(now core.Ticks, id core.ReplicaID) *replica {
 
 // Response records the response to a replica's last request, with its records or chunk filled in.
 func (t *Tracker) Response(now core.Ticks, to core.ReplicaID, m *core.Message) {
+	t.ResponseWith(now, to, m, len(m.Records))
+}
+
+// ResponseWith is Response for records of a given size, which need not be in m.
+func (t *Tracker) ResponseWith(now core.Ticks, to core.ReplicaID, m *core.Message, recordBytes int) {
 	r := t.replicas[to]
 	if r == nil || !isFetch(m) {
 		return
 	}
-	switch bytes := int64(len(m.Records) + len(m.Chunk)); {
+	switch bytes := int64(recordBytes + len(m.Chunk)); {
 	case m.Error != core.None:
 		r.needs = core.UnknownOffset
 	case bytes > 0:

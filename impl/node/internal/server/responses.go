@@ -39,6 +39,9 @@ var frames = sync.Pool{New: func() any { return new(Frame) }}
 func NewFrame() *Frame { return frames.Get().(*Frame) }
 
 func (f *Frame) free() {
+	if f.Shared != nil && f.Shared.giveBack != nil {
+		f.Shared.giveBack()
+	}
 	if cap(f.B) <= keptBuffer {
 		f.B, f.Shared = f.B[:0], nil
 		frames.Put(f)
@@ -173,22 +176,25 @@ func (c *Conn) write(stop <-chan struct{}) {
 // writeResponse writes in parts, so that a large response on a slow link does not time out.
 func (c *Conn) writeResponse(f *Frame) error {
 	var before, after []byte
-	body := f.B
+	body, left := [][]byte{f.B}, len(f.B)
 	if f.Shared != nil {
-		before, body, after = f.B[:f.At], f.Shared.B, f.B[f.At:]
+		before, after = f.B[:f.At], f.B[f.At:]
+		body, left = f.Shared.parts, f.Shared.size
 	}
-	observe.If(len(body) > writeBytes, observe.SplitResponse)
-	bulk := len(body) >= MinShared && !c.IsVoter()
-	for ; len(body) > 0; before = nil {
-		n := min(len(body), writeBytes)
-		part := net.Buffers{before, body[:n], nil}
-		body = body[n:]
-		if len(body) == 0 {
-			part[2] = after
-		}
-		part = slices.DeleteFunc(part, func(b []byte) bool { return len(b) == 0 })
-		if err := c.writePart(part, bulk); err != nil {
-			return err
+	observe.If(left > writeBytes, observe.SplitResponse)
+	bulk := left >= MinShared && !c.IsVoter()
+	for _, b := range body {
+		for piece := range slices.Chunk(b, writeBytes) {
+			part := net.Buffers{before, piece, nil}
+			before = nil
+			left -= len(piece)
+			if left == 0 {
+				part[2] = after
+			}
+			part = slices.DeleteFunc(part, func(b []byte) bool { return len(b) == 0 })
+			if err := c.writePart(part, bulk); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
