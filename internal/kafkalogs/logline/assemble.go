@@ -34,6 +34,8 @@ type assembler struct {
 	// the number of spaces before its brace. depth counts the enclosing objects that turned out not to be entries.
 	object              []numbered
 	size, indent, depth int
+	// frames is shared by the streams of a file.
+	frames knownFrames
 }
 
 // numbered is a line with its number.
@@ -178,6 +180,13 @@ func (a *assembler) entry(n numbered) {
 	if a.hasPending && strings.HasPrefix(n.text, "\t") && a.pending.addSetting(n.text) {
 		return
 	}
+	// Within a stack trace, the code below reads equal lines in the same way. So it need not read a frame again.
+	inTrace := a.hasPending && a.pending.Exception != "" && !a.open && !a.pending.QuotesClient && !a.pending.listsSettings() &&
+		strings.HasPrefix(n.text, "\t")
+	if inTrace && a.frames.addsNothing(n.text) {
+		return
+	}
+	line := n.text
 	n.text, _ = withoutRefusedText(n.text, a.pending.QuotesClient)
 	l, ok := Find(n.text)
 	if a.open && (!ok || l.When == 0) {
@@ -205,6 +214,9 @@ func (a *assembler) entry(n numbered) {
 	case l.Text == "", strings.HasPrefix(l.Text, "Picked up "): // the JVM echoes its options
 	case follows && isFrame(l.Text):
 		a.pending.addFrame(l.Text)
+		if inTrace {
+			a.frames.remember(line, l.Text)
+		}
 	case ExceptionIn(l.Text) != "":
 		a.exception(&l, n.line, follows)
 	case containsAny(l.Text, "Encountered fatal fault: ", "Exiting Kafka due to"): // a layout without levels

@@ -3,6 +3,7 @@ package logline
 // This file parses Java's exceptions and stack traces.
 
 import (
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -127,6 +128,28 @@ func (t *StackTrace) addFrame(s string) {
 	}
 }
 
+// knownFrames has lines that are frames, and tells which of them add nothing to a StackTrace. Those are most of a log that
+// repeats an exception. If it is nil, it remembers nothing.
+type knownFrames map[string]bool
+
+// maxKnownFrames and longestKnownFrame bound the memory of knownFrames.
+const maxKnownFrames, longestKnownFrame = 4096, 400
+
+// remember adds a line, given the frame in it.
+func (k knownFrames) remember(line, frame string) {
+	if _, known := k[line]; known || k == nil || len(line) > longestKnownFrame {
+		return
+	}
+	if len(k) == maxKnownFrames {
+		clear(k)
+	}
+	var shown StackTrace
+	shown.addFrame(frame)
+	k[strings.Clone(line)] = reflect.ValueOf(shown).IsZero()
+}
+
+func (k knownFrames) addsNothing(line string) bool { return k[line] }
+
 func (t *StackTrace) addException(e string) {
 	switch {
 	case strings.HasSuffix(t.Exception, e): // there is none, or the outermost one has quoted it
@@ -169,9 +192,11 @@ func Shorten(s string) string {
 // maxSettings bounds the settings that are kept of one list.
 const maxSettings = 2000
 
+func (l *Entry) listsSettings() bool { return strings.HasPrefix(l.Text, "KafkaConfig values:") }
+
 // addSetting reports whether s is a line of Kafka's list of settings, which l begins, and if so adds the setting.
 func (l *Entry) addSetting(s string) bool {
-	if !strings.HasPrefix(l.Text, "KafkaConfig values:") {
+	if !l.listsSettings() {
 		return false
 	}
 	before, value, found := strings.Cut(strings.TrimRight(s, " \r\n")+" ", " = ")

@@ -3,6 +3,7 @@ package logline
 import (
 	"math/rand/v2"
 	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -25,6 +26,41 @@ func TestExceptionInAgreesWithItsDefinition(t *testing.T) {
 		found += min(len(want), 1)
 	}
 	require.Greater(t, found, 500)
+}
+
+// A log has the same entries whether or not its frames are remembered, wherever they recur.
+func TestKnownFramesChangeNoEntry(t *testing.T) {
+	const date = "[2026-03-04 10:00:00,000] "
+	lines := []string{
+		date + "ERROR [RaftManager id=1] Failed (kafka.Kafka)", date + "ERROR A message that continues:", "and ends (kafka.Kafka)",
+		date + "INFO KafkaConfig values: (kafka.server.KafkaConfig)", "\tat node.id = 1",
+		"java.io.IOException: broken", "Caused by: java.io.EOFException", "\t... 22 more", "\tother text",
+		"\tat java.base/java.lang.Thread.run(Thread.java:1583)", "\tat kafka.Kafka.main(Kafka.scala:1)",
+		"\tat org.apache.kafka.raft.KafkaRaftClient.handleFetchResponse(KafkaRaftClient.java:1)",
+	}
+	read := func(frames knownFrames) (entries []Entry, f File) {
+		a := assembler{file: &f, frames: frames, see: func(l *Entry) { entries = append(entries, *l) }}
+		random := rand.New(rand.NewPCG(1, 1))
+		for line := range int64(5000) {
+			a.add(numbered{lines[random.IntN(len(lines))], line + 1})
+		}
+		a.end()
+		return entries, f
+	}
+	frames := knownFrames{}
+	want, wantFile := read(nil)
+	got, gotFile := read(frames)
+	require.Len(t, got, len(want))
+	for i := range want {
+		require.Equal(t, want[i], got[i])
+	}
+	require.Equal(t, wantFile, gotFile)
+	require.True(t, frames.addsNothing("\t... 22 more"))
+
+	for i := range 2 * maxKnownFrames {
+		frames.remember("\tat "+strconv.Itoa(i), "at "+strconv.Itoa(i))
+	}
+	require.LessOrEqual(t, len(frames), maxKnownFrames)
 }
 
 // The functions that skip a slow expression return what it would.

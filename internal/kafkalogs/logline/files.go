@@ -85,7 +85,7 @@ func (f *File) open() (openLog, error) {
 
 // read calls see for each entry, including those before an error.
 func (f *File) read(lines openLog, see func(l *Entry), done func(f *File, lines int64)) error {
-	all := &streams{file: f, see: see, bySource: map[string]*assembler{}}
+	all := &streams{file: f, see: see, bySource: map[string]*assembler{}, frames: knownFrames{}}
 	var export *table
 	var failure error
 	for n, err := range f.lines(lines) {

@@ -17,6 +17,7 @@ type streams struct {
 	all      []*assembler // those of bySource, in the order of their first lines
 	// current took the previous line. It also takes a line that names no source.
 	current *assembler
+	frames  knownFrames
 }
 
 // maxSources bounds the processes of a file. Later ones share a stream.
@@ -36,7 +37,7 @@ func (s *streams) stream(source string) *assembler {
 		source = ""
 	}
 	if s.bySource[source] == nil {
-		a := &assembler{file: s.file, see: s.see, last: s.file.when, source: strings.Clone(source)}
+		a := &assembler{file: s.file, see: s.see, last: s.file.when, source: strings.Clone(source), frames: s.frames}
 		s.bySource[a.source], s.all = a, append(s.all, a)
 	}
 	return s.bySource[source]
