@@ -242,13 +242,16 @@ func (g graph) addDirect(e effect, file string) {
 	if dir != "." {
 		e.tests[dir] = true
 	}
+	hasFile := func(name string) bool { return isWithin(file, name) }
 	for dir, n := range g {
 		changesModule := (base == "go.mod" || base == "go.sum") && (path.Dir(file) == "." || path.Dir(file) == n.module)
 		if changesModule || matchesAny(n.code.embedded, file) {
 			e.code[dir] = true
 		}
-		isNamed := slices.ContainsFunc(slices.Concat(n.code.named, n.tests.named), func(name string) bool { return isWithin(file, name) })
-		if isNamed || matchesAny(n.tests.embedded, file) {
+		if e.tests[dir] { // so a large change soon has few names left to compare
+			continue
+		}
+		if slices.ContainsFunc(n.code.named, hasFile) || slices.ContainsFunc(n.tests.named, hasFile) || matchesAny(n.tests.embedded, file) {
 			e.tests[dir] = true
 		}
 	}
