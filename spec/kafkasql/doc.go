@@ -5,7 +5,7 @@
 //
 // Three protocols share one state type. A uses two topics and a lock. B uses one topic, a shared object store and
 // no lock. In T, the recommended one, locks save work but safety never depends on them. Their different decisions
-// are in rules.go; shared actions have one name. README.md lists the properties, mutations and gaps. The
+// are in rules.go; shared actions have one name. README.md has the design and the limits of the models. The
 // shipped variant, C, is in package kafkasqlc.
 //
 // Read [State] first, then instance.go and checkpoint.go. lock.go has A's coordination topic, and environment.go

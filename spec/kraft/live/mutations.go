@@ -14,7 +14,7 @@ type LivenessMutation struct {
 	Stem, Cycle int
 }
 
-// LivenessMutations lists all liveness mutations. docs/liveness.md explains why other known bugs are omitted.
+// LivenessMutations lists all liveness mutations.
 var LivenessMutations = []LivenessMutation{
 	{
 		ID: "etcd-8243", Title: "a pre-vote of an older epoch is dropped, not answered",

@@ -31,7 +31,7 @@ shown && /^subject  / {
 
 in_table && $0 == "" {
 	in_table = 0
-	print "\nGoals are cases that the specification names, and that tests led the real code into."
+	print "\nThe last column counts the specification's test goals that the real code has reached."
 	next
 }
 
@@ -53,7 +53,7 @@ END {
 		print "check: FAILED: the report has no table, or a subject has no count of goals"
 		exit 1
 	}
-	print ARGV[2] " has all guarantees, bounds, shortcuts and assumptions."
+	print ARGV[2] " has the other guarantees, bounds, shortcuts and assumptions."
 	printf "\nGoals that the implementation reached:%s.\n%s", goals, explain_goals() >>ARGV[2]
 	print "Not covered: larger models (make check-deep), the proof (make prove), more runs (make simulate trace)," >>ARGV[2]
 	print "  and docs/architecture.md, \"What is not here\"." >>ARGV[2]
