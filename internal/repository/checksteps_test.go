@@ -5,9 +5,12 @@ package repository
 // This file runs the make files of make check on tables of small steps.
 
 import (
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -22,7 +25,7 @@ func runSteps(t *testing.T, table string, settings ...string) (output, goals str
 	require.NoError(t, os.CopyFS(filepath.Join(dir, "tools/make"), os.DirFS(filepath.Join(root, "tools/make"))))
 	for name, text := range map[string]string{
 		checksteps.File: table,
-		"Makefile":      "include tools/make/settings.mk tools/make/check.mk\nsteps:\n\t@$(call run_steps,spec|impl)\n",
+		"Makefile":      "include $(addprefix tools/make/,settings.mk check.mk tests.mk)\nsteps:\n\t@$(call run_steps,spec|impl)\n",
 		// It ends only if the step that creates the file runs meanwhile.
 		"await": "for i in $(seq 600); do [ -e $1 ] && exit 0; sleep 0.1; done; exit 1",
 	} {
@@ -60,5 +63,45 @@ impl | fourth | holds | true
 		output, _, err := runSteps(t, table, jobs)
 		assert.Error(t, err, jobs)
 		assert.Regexp(t, `^live\nfails +FAILED\nits cause\n$`, output, jobs)
+	}
+}
+
+// make check uses each core once. make test runs two packages on each, if the memory allows that.
+func TestCheckAndTestHaveTheirOwnDefaultJobs(t *testing.T) {
+	t.Setenv("MAKEFLAGS", "") // it has the JOBS of the make that runs this test
+	t.Setenv("JOBS", "")
+	require.NoError(t, os.Unsetenv("JOBS"))
+	const table = "spec | first | | sh -c 'echo $GOMAXPROCS $OF_TESTS'\n"
+	for memory, want := range map[string]string{"MEMORY=65536": "16 32\n", "MEMORY=4096": "16 4\n"} {
+		output, _, err := runSteps(t, table, "CPUS=16", memory, "OF_TESTS=$(JOBS)")
+		require.NoError(t, err)
+		assert.Equal(t, want, output, memory)
+	}
+}
+
+func TestNoStepRunsWithBadJobs(t *testing.T) {
+	for _, jobs := range []string{"JOBS=", "JOBS=0", "JOBS=1.5", "JOBS=max"} {
+		output, _, err := runSteps(t, "spec | first | | echo live\n", jobs)
+		failure, ok := errors.AsType[*exec.ExitError](err)
+		require.True(t, ok, jobs)
+		assert.Contains(t, string(failure.Stderr), "must be a positive number", jobs)
+		assert.Empty(t, output, jobs)
+	}
+}
+
+// make check would pass without a step whose half is misspelt or whose command is missing, and without all that follows an operator of the shell.
+func TestEachListedStepRunsWhole(t *testing.T) {
+	table, err := os.ReadFile(filepath.Join(root, checksteps.File))
+	require.NoError(t, err)
+	step := regexp.MustCompile(`^(?:spec|impl) \| (\w+) +\|[^|]+\| [^|&;\s][^|&;]*\n$`)
+	isTaken := map[string]bool{}
+	for line := range strings.Lines(string(table)) {
+		if line == "\n" || line[0] == '#' {
+			continue
+		}
+		require.Regexp(t, step, line)
+		name := step.FindStringSubmatch(line)[1]
+		assert.False(t, isTaken[name], "two steps are named %s", name)
+		isTaken[name] = true
 	}
 }
