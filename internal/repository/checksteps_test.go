@@ -8,9 +8,11 @@ import (
 	"errors"
 	"os"
 	"os/exec"
+	"os/signal"
 	"path/filepath"
 	"regexp"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -33,6 +35,7 @@ func runSteps(t *testing.T, table string, settings ...string) (output, goals str
 	}
 	command := exec.CommandContext(t.Context(), "make", append([]string{"--no-print-directory", "steps", "MEMORY=16384"}, settings...)...)
 	command.Dir = dir
+	command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // a step may signal the whole group, as Ctrl-C does
 	printed, err := command.Output()
 	collected, _ := os.ReadFile(filepath.Join(dir, "out/goals.txt")) // it is missing if the first step fails
 	return string(printed), string(collected), err
@@ -104,4 +107,18 @@ func TestEachListedStepRunsWhole(t *testing.T) {
 		assert.False(t, isTaken[name], "two steps are named %s", name)
 		isTaken[name] = true
 	}
+}
+
+func TestInterruptedStepReportsBeforeMakeEnds(t *testing.T) {
+	// With a handler here, make begins with the default action, even if the tests run in the background and ignore the signal.
+	signals := make(chan os.Signal, 1)
+	signal.Notify(signals, os.Interrupt)
+	defer signal.Stop(signals)
+	const table = `spec | first |       | sh -c 'sh await second; trap "" INT; kill -INT 0; sleep 0.3; echo its report >&2'
+impl | second | quick | sh -c 'touch second; exec sleep 10'
+`
+	_, _, err := runSteps(t, table, "JOBS=2")
+	failure, ok := errors.AsType[*exec.ExitError](err)
+	require.True(t, ok)
+	assert.Regexp(t, `(?s)its report\n.*\*\*\*`, string(failure.Stderr))
 }

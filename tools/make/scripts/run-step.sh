@@ -12,6 +12,7 @@ field() { awk -F ' *[|] *' -v name="$1" -v n="$2" '$2 == name { print $n }' tool
 title=$(field "$1" 3) command=$(field "$1" 4) files=out/check/steps/$1
 run='echo $$ >"$0.pid" && eval "exec env $1"'
 
+trap 'exit 130' INT
 began=$(date +%s)
 if [ -z "$title" ]; then
 	sh -c "$run" "$files" "$command" >&7 2>&8

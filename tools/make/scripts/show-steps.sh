@@ -5,6 +5,7 @@
 # some step has ended. After the first failure in that order, it interrupts the later steps, and prints no more.
 # It collects the lines about goals in out/goals.txt, for the last screen.
 steps=out/check/steps heard=
+trap 'cat >/dev/null; exit 130' INT
 for name; do
 	until [ -e "$steps/$name.status" ]; do
 		read -r line || { printf '%sThe step %s has not ended.\n' "$heard" "$name"; exit 1; }
