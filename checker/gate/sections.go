@@ -90,6 +90,7 @@ func (e *earlyPart) passes() bool {
 
 func (e *earlyPart) run(own Gate, p Part) {
 	defer close(e.done)
+	defer func() { _ = recover() }() // An earlier part may report the cause. Otherwise this one panics again in its turn.
 	own.Out = &e.out
 	if record := own.Record; record != nil {
 		own.Record = func(c *Case, r *checker.Result, v Verdict) { e.records = append(e.records, func() { record(c, r, v) }) }

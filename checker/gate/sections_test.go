@@ -1,6 +1,9 @@
 package gate_test
 
 import (
+	"context"
+	"errors"
+	"io"
 	"regexp"
 	"strings"
 	"testing"
@@ -12,6 +15,7 @@ import (
 
 	"github.com/quorate/quorate/checker"
 	"github.com/quorate/quorate/checker/gate"
+	"github.com/quorate/quorate/checker/module"
 )
 
 // suiteOutcome is what a suite has printed, without its times, and what it has counted.
@@ -66,4 +70,47 @@ func TestSectionsOverlapWithManyWorkers(t *testing.T) {
 	assert.Equal(t, time.Minute, took)
 	_, took = runSuite(t, 2, "")
 	assert.Equal(t, 2*time.Minute, took)
+}
+
+func TestEarlyPanicDoesNotHideAnEarlierReport(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := &gate.Gate{Out: io.Discard, Options: checker.Options{Workers: 8}}
+		cause := errors.New("the specification panics")
+		assert.Equal(t, cause, g.Sections([]gate.Part{
+			{Title: "first", Run: func(*gate.Gate) error { time.Sleep(time.Minute); return cause }},
+			{Title: "second", Run: func(*gate.Gate) error { panic(cause) }},
+		}))
+	})
+}
+
+// slowLamp takes its first step only when progress has been reported, or after ten seconds.
+type slowLamp struct {
+	lampSpec
+	reported context.Context
+	report   context.CancelFunc
+}
+
+func (l *slowLamp) Next(s *lampState, out *checker.Sink[lampState]) {
+	<-l.reported.Done()
+	l.lampSpec.Next(s, out)
+}
+
+func (l *slowLamp) Write(line []byte) (int, error) {
+	l.report()
+	return len(line), nil
+}
+
+func TestLargeModelReportsItsProgress(t *testing.T) {
+	lamp := &slowLamp{}
+	lamp.reported, lamp.report = context.WithTimeout(t.Context(), 10*time.Second)
+	defer lamp.report()
+	m := module.Of(&module.Listing[struct{}, lampSpec]{
+		Name: "lamp", Actions: []string{"SwitchOn", "SwitchOff"}, Properties: properties, Models: []struct{}{{}},
+		About: func(*struct{}) module.Model { return module.Model{Name: "lamp"} },
+		Pins:  map[string]module.Pin{"lamp": {Distinct: 300_000, Depth: 2}},
+		New:   func(*struct{}, *lampSpec, module.Drop) module.Subject { return module.Plain[lampState](lamp) },
+	})
+	g := &gate.Gate{Out: io.Discard, Options: checker.Options{Workers: 2, Progress: lamp, ProgressEvery: time.Millisecond}}
+	require.NoError(t, g.Models(m, "lamp", ""))
+	assert.Equal(t, context.Canceled, lamp.reported.Err())
 }
