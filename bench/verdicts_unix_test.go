@@ -79,6 +79,7 @@ func (l storeLoad) history() *history.Objects {
 	return h
 }
 
+// BenchmarkStoreHistory checks histories of a correct store: with many timeouts, with one key, and with a coarse clock.
 func BenchmarkStoreHistory(b *testing.B) {
 	for _, load := range []storeLoad{
 		{name: "timeouts", ops: 200_000, clients: 16, keys: 100, timeouts: 0.1, tick: 500},
