@@ -29,7 +29,7 @@ func runSteps(t *testing.T, table string, settings ...string) (output, goals str
 		checksteps.File: table,
 		"Makefile":      "include $(addprefix tools/make/,settings.mk check.mk tests.mk)\nsteps:\n\t@$(call run_steps,spec|impl)\n",
 		// It ends only if the step that creates the file runs meanwhile.
-		"await": "for i in $(seq 600); do [ -e $1 ] && exit 0; sleep 0.1; done; exit 1",
+		"await": "n=0; until [ -e $1 ]; do [ $((n += 1)) -lt 600 ] || exit 1; sleep 0.1; done",
 	} {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644))
 	}
@@ -44,7 +44,7 @@ func runSteps(t *testing.T, table string, settings ...string) (output, goals str
 func TestStepsPrintInTheirOrder(t *testing.T) {
 	const table = `spec | first |       | sh -c 'sh await third && echo live'
 impl | second | slow  | sh -c 'sh await third && echo goals reached: a 1/1'
-impl | third  | quick | sh -c 'echo hidden && echo goal missed: b && touch third'
+impl | third  | quick | sh -c 'echo hidden && echo goal missed: b && : >third'
 `
 	output, goals, err := runSteps(t, table, "JOBS=3")
 	require.NoError(t, err)
@@ -60,7 +60,7 @@ func TestOnlyTheFirstFailedStepIsShown(t *testing.T) {
 	const table = `spec | first |       | echo live
 impl | second | fails | sh -c 'sleep 0.2; echo its cause; exit 1'
 impl | third  | too   | sh -c 'echo another cause; exit 1'
-impl | fourth | holds | true
+impl | fourth | holds | echo
 `
 	for _, jobs := range []string{"JOBS=1", "JOBS=2", "JOBS=8"} {
 		output, _, err := runSteps(t, table, jobs)
@@ -115,7 +115,7 @@ func TestInterruptedStepReportsBeforeMakeEnds(t *testing.T) {
 	signal.Notify(signals, os.Interrupt)
 	defer signal.Stop(signals)
 	const table = `spec | first |       | sh -c 'sh await second; trap "" INT; kill -INT 0; sleep 0.3; echo its report >&2'
-impl | second | quick | sh -c 'touch second; exec sleep 10'
+impl | second | quick | sh -c ': >second; exec sleep 10'
 `
 	_, _, err := runSteps(t, table, "JOBS=2")
 	failure, ok := errors.AsType[*exec.ExitError](err)

@@ -5,7 +5,7 @@
 #
 #	NAME.pid     the id of its process, while that runs
 #	NAME.log     its output
-#	NAME.time    its elapsed seconds, and then its CPU times as the shell's `times` prints them
+#	NAME.time    its CPU times, as the shell's `times` prints them
 #	NAME.shown   what show-steps.sh prints: one line, and the output after a failure or if DETAILS is set
 #	NAME.status  its exit code. This file comes last.
 field() { awk -F ' *[|] *' -v name="$1" -v n="$2" '$2 == name { print $n }' tools/make/check-steps.txt; }
@@ -13,15 +13,14 @@ title=$(field "$1" 3) command=$(field "$1" 4) files=out/check/steps/$1
 run='echo $$ >"$0.pid" && eval "exec env $1"'
 
 trap 'exit 130' INT
-began=$(date +%s)
 if [ -z "$title" ]; then
 	sh -c "$run" "$files" "$command" >&7 2>&8
-else # the models give an edit its verdict, and have the longest task, so they come first on busy cores
-	nice -n 5 sh -c "$run" "$files" "$command" >"$files.log" 2>&1
+else # the models give an edit its verdict, and have the longest task, so they come first on busy cores, if the system has nice
+	$(command -v nice) sh -c "$run" "$files" "$command" >"$files.log" 2>&1
 fi
 status=$?
 rm "$files.pid"
-{ echo $(($(date +%s) - began)) && times; } >"$files.time"
+times >"$files.time"
 
 if [ -n "$title" ]; then
 	if [ $status = 0 ]; then printf '%-48sok\n' "$title"; else printf '%-48sFAILED\n' "$title"; fi

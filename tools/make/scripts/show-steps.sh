@@ -14,7 +14,7 @@ for name; do
 	done
 	cat "$steps/$name.shown"
 	if [ "$(cat "$steps/$name.status")" != 0 ]; then
-		cat "$steps"/*.pid 2>/dev/null | xargs kill -INT 2>/dev/null
+		kill -INT $(cat "$steps"/*.pid 2>/dev/null) 2>/dev/null
 		cat >/dev/null
 		exit 1
 	fi
