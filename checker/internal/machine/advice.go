@@ -107,7 +107,7 @@ func (a *audit) adviseFields(w *Worker, states []string) (advice []string) {
 		paths[value.RareItems] = slices.Sorted(maps.Keys(misses))
 	}
 	for cost, format := range [...]string{
-		value.GoMap:       "Go maps are rebuilt for every call (%s): use a model.Map or a model.Set",
+		value.GoMap:       "Go maps are compared or copied for every call (%s): use a model.Map or a model.Set",
 		value.NestedSlice: "slices of strings, sets or slices are slow to copy and to encode (%s): use an array of the largest length, or elements of numbers",
 		value.NestedItems: "items that hold a slice, Set or Map are slow to encode (%s): use an array within the item, unless the order of a loop over it breaks a tie",
 		value.RareItems: "many items are not among the 255 of their type that take one byte (%s): give each kind of item its own type and field, " +

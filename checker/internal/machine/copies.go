@@ -73,7 +73,7 @@ func (w *Worker) detachWork() {
 // copyTo makes s a deep copy of parent, in the memory of a role.
 func (w *Worker) copyTo(s State, role int) State {
 	if w.scratch.Reseed && w.d.holdsMaps {
-		return w.copyMirrored(s, &w.mirroredParent, func() State { return w.parent })
+		return w.copyMirrored(s, role, &w.mirroredParent, func() State { return w.parent })
 	}
 	w.assign(s, w.parent)
 	if w.deep {
@@ -90,8 +90,8 @@ type mirror struct {
 	scratch   value.Scratch
 }
 
-// copyMirrored makes s a deep copy of a mirror, which it first updates from the original if needed.
-func (w *Worker) copyMirrored(s State, m *mirror, original func() State) State {
+// copyMirrored makes s a deep copy of a mirror, in the memory of a role. It first updates the mirror from the original if needed.
+func (w *Worker) copyMirrored(s State, role int, m *mirror, original func() State) State {
 	if !m.isCurrent {
 		if m.state == nil {
 			m.state, m.scratch.Reverse = w.d.newState(), true
@@ -102,7 +102,8 @@ func (w *Worker) copyMirrored(s State, m *mirror, original func() State) State {
 		m.isCurrent = true
 	}
 	w.assign(s, m.state)
-	w.scratch.Detach(w.d.codec, s)
+	w.scratch.Role = role
+	w.scratch.Detach(w.codec, s)
 	return s
 }
 
@@ -112,7 +113,7 @@ func (w *Worker) before() State { return w.copyTo(w.beforeCopy, otherRole) }
 // successor returns a private copy of the state after a step.
 func (w *Worker) successor(s *Step) State {
 	if w.scratch.Reseed && w.d.holdsMaps {
-		return w.copyMirrored(w.afterCopy, &w.mirroredSuccessor, func() State { return w.plainSuccessor(s) })
+		return w.copyMirrored(w.afterCopy, afterRole, &w.mirroredSuccessor, func() State { return w.plainSuccessor(s) })
 	}
 	return w.plainSuccessor(s)
 }
