@@ -20,6 +20,9 @@ import (
 //go:linkname cloneMap maps.clone
 func cloneMap(m any) any
 
+// shuffles reports whether a map of so many entries is copied in a random order, whatever its size.
+func (s *Scratch) shuffles(entries int) bool { return entries > 1 && (s.Strict || s.Shuffle) }
+
 func (s *Scratch) detachMap(o *op, m reflect.Value) {
 	n := m.Len()
 	s.LargestMap = max(s.LargestMap, n)
@@ -27,7 +30,7 @@ func (s *Scratch) detachMap(o *op, m reflect.Value) {
 	case n == 0:
 		m.Set(reflect.MakeMap(o.typ))
 		return
-	case n > 1 && (s.Strict || s.Shuffle || s.Reseed && n > maploop.Slots):
+	case s.shuffles(n) || s.Reseed && n > maploop.Slots:
 		entries := entriesOf(m)
 		rand.Shuffle(n, func(i, j int) { entries[i], entries[j] = entries[j], entries[i] })
 		setEntries(m, entries)

@@ -2,18 +2,41 @@ package value
 
 // This file compares small Go maps by their memory, which is many times faster than a loop over their entries.
 //
-// It only reads the runtime's structures, and only in the release of Go whose layout is copied here. With any other release
-// no map counts as small, so callers copy and scan each one.
+// It only reads the runtime's structures, and only in the release of Go whose layout is copied here, after a test of that
+// layout. Otherwise no map counts as small, so callers copy and scan each one.
 
 import (
 	"go/version"
 	"reflect"
 	"runtime"
+	"slices"
 	"unsafe"
+
+	"github.com/quorate/quorate/checker/internal/maploop"
 )
 
 // knowsMapLayout reports whether mapHeader and mapDescriptor match the runtime. TestKnowsMapLayout fails with a new release.
-var knowsMapLayout = version.Lang(runtime.Version()) == "go1.27"
+var knowsMapLayout = version.Lang(runtime.Version()) == "go1.27" && probeMapLayout()
+
+// probeMapLayout looks for known values in a real map and its type. It follows no pointer before the numbers around it are right.
+func probeMapLayout() bool {
+	const wordsOfGroup = 1 + 2*maploop.Slots // the control bytes, and a key and an element in each slot
+	m, marks := make(map[uint64]uint64, 1), []uint64(nil)
+	for key := range uint64(maploop.Slots) {
+		m[key+100], marks = key+200, append(marks, key+100, key+200)
+	}
+	header := (*mapHeader)(reflect.ValueOf(m).UnsafePointer())
+	if header.entries != maploop.Slots || header.tables != 0 || descriptorOf(reflect.TypeOf(m)).groupSize != 8*wordsOfGroup {
+		return false
+	}
+	group := (*[wordsOfGroup]uint64)(header.group)
+	isMissing := func(mark uint64) bool { return !slices.Contains(group[:], mark) }
+	if slices.ContainsFunc(marks, isMissing) {
+		return false
+	}
+	m[0] = 0
+	return header.tables > 0
+}
 
 // largestInSlot is the size in bytes of the largest key or element that a slot holds itself.
 const largestInSlot = 128
@@ -36,12 +59,16 @@ type mapDescriptor struct {
 	groupSize int
 }
 
+func descriptorOf(mapType reflect.Type) *mapDescriptor {
+	return (*mapDescriptor)(reflect.ValueOf(mapType).UnsafePointer())
+}
+
 // groupSizeOf returns the size in bytes of the slots of a small map.
 func groupSizeOf(mapType reflect.Type) int {
 	if !knowsMapLayout {
 		return 0
 	}
-	return (*mapDescriptor)(reflect.ValueOf(mapType).UnsafePointer()).groupSize
+	return descriptorOf(mapType).groupSize
 }
 
 // isSmallMap reports whether a map is not nil, and has never outgrown one group of maploop.Slots entries.

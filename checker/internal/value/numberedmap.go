@@ -2,7 +2,7 @@ package value
 
 // This file encodes, decodes and copies the Go maps whose entries have a dictionary.
 //
-// Each call of a user's function needs private maps, but most calls change few of them. So each role keeps its copy of a map
+// Each call of a user's function needs private maps, but most calls change few of them. So each role keeps its copy of a small map
 // for as long as that equals the map to be copied.
 
 import (
@@ -12,6 +12,8 @@ import (
 	"math/rand/v2"
 	"reflect"
 	"unsafe"
+
+	"github.com/quorate/quorate/checker/internal/maploop"
 )
 
 // Roles is the number of decoded or copied values that may be in use at once with a codec of [Dictionaries].
@@ -91,10 +93,10 @@ func (f *mapField) copyFor(s *Scratch) *mapVariable {
 	return &f.copies[s.Role]
 }
 
-// fill replaces the entries of m, and inserts the new ones in the given order. A large map is not reused, since it would
-// stay large, and package maploop steers only the loops over small ones.
+// fill replaces the entries of m, and inserts the new ones in the given order. A large map is not reused for few entries, since
+// it would stay large, and package maploop steers only the loops over small ones.
 func (f *mapField) fill(m *mapVariable, numbers []byte) {
-	if isSmallMap(m.pointer) {
+	if isSmallMap(m.pointer) || m.pointer != nil && len(numbers) > maploop.Slots {
 		m.Clear()
 	} else {
 		m.Set(reflect.MakeMapWithSize(m.Type(), len(numbers)))
@@ -102,6 +104,17 @@ func (f *mapField) fill(m *mapVariable, numbers []byte) {
 	for _, n := range numbers {
 		m.SetMapIndex(f.entries[n].key, f.entries[n].elem)
 	}
+}
+
+// fillCopy gives the copy of the current role some entries, in a random order if s asks for one, and returns it.
+func (f *mapField) fillCopy(s *Scratch, entries *entrySet) unsafe.Pointer {
+	own, numbers := f.copyFor(s), entries.appendTo(make([]byte, 0, maxNumbers))
+	if s.shuffles(len(numbers)) {
+		rand.Shuffle(len(numbers), func(i, j int) { numbers[i], numbers[j] = numbers[j], numbers[i] })
+		s.Shuffled = true
+	}
+	f.fill(own, numbers)
+	return own.pointer
 }
 
 // scan returns the numbers of a map's entries, and reports whether all have one.
@@ -173,9 +186,7 @@ func (s *Scratch) decodeNumberedMap(b []byte, o *op, p unsafe.Pointer) []byte {
 		*to = f.original.pointer
 		s.detachNumberedMap(o, p)
 	default:
-		own := f.copyFor(s)
-		f.fill(own, numbers)
-		*to = own.pointer
+		*to = f.fillCopy(s, &entries)
 	}
 	return b[count:]
 }
@@ -202,12 +213,9 @@ func (s *Scratch) detachNumberedMap(o *op, p unsafe.Pointer) {
 	f.given.pointer = *at
 	own, count := f.copyFor(s), f.given.Len()
 	s.LargestMap = max(s.LargestMap, count)
-	switch shuffles := count > 1 && (s.Shuffle || s.Strict); {
+	switch shuffles := s.shuffles(count); {
 	case shuffles && *at == f.original.pointer: // Its entries are known, which saves reading them.
-		numbers := f.ofOriginal.appendTo(make([]byte, 0, 16))
-		rand.Shuffle(count, func(i, j int) { numbers[i], numbers[j] = numbers[j], numbers[i] })
-		f.fill(own, numbers)
-		s.Shuffled = true
+		f.fillCopy(s, &f.ofOriginal)
 	case f.isIndirect && !s.Reseed && *at == f.original.pointer && f.hasOriginalEntries(own): // Cloning would allocate each entry.
 	case shuffles || !isSameSmallMap(own.pointer, *at, f.groupSize):
 		own.pointer = *at
