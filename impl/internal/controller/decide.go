@@ -51,6 +51,12 @@ func (c *Controller) decide(ctx context.Context, p priority, by func(*image.Imag
 	return <-c.begin(ctx, p, time.Now(), func(m *image.Image, e *brokers.Env) [][][]byte { return c.batches(by(m, e)) })
 }
 
+// maintain is decide for a periodic task.
+func (c *Controller) maintain(by func(*image.Image, *brokers.Env) [][]byte) error {
+	o := occasion{priority: ordinary, asked: time.Now(), isPeriodic: true}
+	return <-c.beginOn(context.Background(), o, func(m *image.Image, e *brokers.Env) [][][]byte { return c.batches(by(m, e)) })
+}
+
 func (c *Controller) batches(records [][]byte) [][][]byte {
 	return chunksOf(records, cmp.Or(c.chunk, maxBatchRecords))
 }
@@ -59,37 +65,49 @@ func (c *Controller) batches(records [][]byte) [][][]byte {
 // see uncommitted records, so nothing that it computed may be revealed unless the outcome is nil. It must not keep
 // or modify the image.
 func (c *Controller) begin(ctx context.Context, p priority, asked time.Time, by func(*image.Image, *brokers.Env) [][][]byte) <-chan error {
-	return c.beginOn(ctx, p, asked, nil, by)
+	return c.beginOn(ctx, occasion{priority: p, asked: asked}, by)
 }
 
-// beginOn is like begin. If isrs is not nil, the decision is that of an AlterPartition request for those partitions.
-func (c *Controller) beginOn(ctx context.Context, p priority, asked time.Time, isrs []image.PartitionID, by func(*image.Image, *brokers.Env) [][][]byte) <-chan error {
-	failed := func(err error) <-chan error {
+// occasion says why and when a decision was requested.
+type occasion struct {
+	priority priority
+	asked    time.Time
+	isrs     []image.PartitionID // if not nil, the decision is that of an AlterPartition request for these partitions
+	// isPeriodic is set if nobody gets an answer. A decision without records then needs no proof that this node leads. That
+	// proof would ask the voters, and write a record whenever a firewall has forgotten the idle connections to them.
+	isPeriodic bool
+}
+
+// beginOn is begin for any occasion.
+func (c *Controller) beginOn(ctx context.Context, o occasion, by func(*image.Image, *brokers.Env) [][][]byte) <-chan error {
+	ended := func(err error) <-chan error {
 		done := make(chan error, 1)
 		done <- err
 		return done
 	}
 	t := c.awaitTerm(ctx)
 	if t == nil || c.quorum.Load() == nil {
-		return failed(node.ErrNotLeader)
+		return ended(node.ErrNotLeader)
 	}
-	end, err := c.takeTurn(ctx, p, asked)
+	end, err := c.takeTurn(ctx, o.priority, o.asked)
 	if err != nil {
-		return failed(err)
+		return ended(err)
 	}
 	defer end()
 	c.resume(t)
-	r, changed := t.pipeline.stateFor(isrs)
+	r, changed := t.pipeline.stateFor(o.isrs)
 	if t.superseded.Load() {
-		return failed(node.ErrNotLeader)
+		return ended(node.ErrNotLeader)
 	}
 	batches := by(r.image, c.env(t, r.next+int64(r.records)))
 	if slices.ContainsFunc(batches, oversized) { // the node would refuse it, which fails the later decisions too
 		t.sessions.DiscardDecisions()
-		return failed(errTooManyBytes)
+		return ended(errTooManyBytes)
 	}
 	if len(batches) > 0 {
 		c.writes(t.epoch)
+	} else if o.isPeriodic {
+		return ended(nil)
 	}
 	return t.pipeline.submit(r, batches, changed)
 }

@@ -18,7 +18,8 @@ import (
 // alterPartition handles AlterPartition.
 func (c *Controller) alterPartition(ctx context.Context, q *kmsg.AlterPartitionRequest) kmsg.Response {
 	var resp kmsg.Response
-	err := <-c.beginOn(ctx, ordinary, time.Now(), brokers.PartitionsOf(q), func(m *image.Image, e *brokers.Env) [][][]byte {
+	o := occasion{priority: ordinary, asked: time.Now(), isrs: brokers.PartitionsOf(q)}
+	err := <-c.beginOn(ctx, o, func(m *image.Image, e *brokers.Env) [][][]byte {
 		var all [][]byte
 		all, resp = brokers.AlterPartition(m, q, e)
 		return c.batches(all)

@@ -44,7 +44,7 @@ func (c *Controller) startTasks(t *term) {
 	go c.every(t, balance, func() error { return c.elect(brokers.ElectPreferred) })
 	go c.every(t, cmp.Or(c.cfg.UncleanInterval, balance), func() error { return c.elect(brokers.ElectOffline) })
 	if s := c.cfg.Settings; s != nil && s.Tokens.Secret != "" && s.Tokens.Check > 0 {
-		go c.every(t, s.Tokens.Check, func() error { return c.decide(context.Background(), ordinary, brokers.SweepTokens) })
+		go c.every(t, s.Tokens.Check, func() error { return c.maintain(brokers.SweepTokens) })
 	}
 	if c.cfg.MaxIdle > 0 {
 		last := int64(-1)
@@ -96,7 +96,8 @@ func (c *Controller) fenceExpired(t *term) (err error) {
 	for _, due := t.sessions.Ended(t.committed.Load(), time.Now()); due; {
 		var f fencing
 		due = false
-		f.done = c.begin(context.Background(), lifecycle, time.Now(), func(m *image.Image, e *brokers.Env) [][][]byte {
+		o := occasion{priority: lifecycle, asked: time.Now(), isPeriodic: true}
+		f.done = c.beginOn(context.Background(), o, func(m *image.Image, e *brokers.Env) [][][]byte {
 			id, ended := e.Sessions.Ended(m, e.Now)
 			if !ended || slices.ContainsFunc(all, func(f fencing) bool { return f.id == id }) { // its fencing has failed
 				return nil
@@ -125,7 +126,7 @@ func (c *Controller) fenceExpired(t *term) (err error) {
 // elect repeats a round of elections until none remain.
 func (c *Controller) elect(round func(*image.Image, *brokers.Env) ([][]byte, bool)) (err error) {
 	for more := true; more && err == nil; {
-		err = c.decide(context.Background(), ordinary, func(m *image.Image, e *brokers.Env) (all [][]byte) {
+		err = c.maintain(func(m *image.Image, e *brokers.Env) (all [][]byte) {
 			all, more = round(m, e)
 			return all
 		})

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/quorate/quorate/impl/brokers"
 	"github.com/quorate/quorate/impl/metadata"
 )
 
@@ -119,6 +120,31 @@ func TestUncleanInterval(t *testing.T) {
 			require.EqualValues(t, 2, k.partitions()[0].Leader)
 		})
 	}
+}
+
+// A read would make a leader whose idle connections have been reset write a record, again and again.
+func TestPeriodicTasksWithoutWorkAskNoVoter(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		k := newCluster(t)
+		k.resign()
+		settings := &brokers.Settings{}
+		settings.Tokens.Secret, settings.Tokens.Check = "secret", time.Second
+		k.c = New(Config{ClusterID: "A", Balance: time.Second, Settings: settings})
+		k.q = lead(t, k.c, k.q.records...)
+		defer k.resign()
+		after := func(wait time.Duration) (decisions int64, reads, records int) {
+			time.Sleep(wait)
+			synctest.Wait()
+			k.q.mu.Lock()
+			defer k.q.mu.Unlock()
+			return int64(k.c.decisions.Load()), k.q.reads, len(k.q.records)
+		}
+		decisions, reads, records := after(time.Second / 2) // a new term first looks for interrupted decisions
+		laterDecisions, laterReads, laterRecords := after(5 * time.Second)
+		require.EqualValues(t, 3*5, laterDecisions-decisions, "two kinds of elections, and the expiry of tokens")
+		require.Equal(t, reads, laterReads)
+		require.Equal(t, records, laterRecords)
+	})
 }
 
 // A topic that needs two batches is refused, and other requests do not notice.

@@ -40,6 +40,8 @@ func (c *Cluster) checkWorkAtRest() {
 			err := c.needlessWork(n, before[n.Process], began)
 			if err != nil && period == restPeriods {
 				c.Failf("busy", "after %v at rest, %v", restPeriods*restPeriod, err)
+			} else if err != nil {
+				c.Logf("not yet at rest: %v", err) // the last period may fail for another reason
 			}
 			return err == nil
 		})
