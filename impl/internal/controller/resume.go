@@ -27,7 +27,8 @@ func (c *Controller) resume(t *term) {
 	t.pipeline.submit(r, c.batches(records), nil)
 }
 
-// resumeIfIdle makes an empty decision if no request has caused a call of resume yet.
+// resumeIfIdle makes an empty decision if no request has caused a call of resume yet. Unlike other periodic decisions it is
+// submitted, so that its outcome reports a failure of the resumed records.
 func (c *Controller) resumeIfIdle(t *term) error {
 	if !t.interrupted.Load() {
 		return nil

@@ -205,7 +205,7 @@ func (t *table) addProduction() {
 		goal(NoWrite, 100), limit(NoWrite, 999))
 	t.add("*/3/distant/long-handshakes-leader-killed", atLeader(killed), behind(simhost.Network{HandshakeTrips: 4}))
 	// A node closes a connection that has been idle for ten minutes, and a load balancer may forget it sooner.
-	t.add("embedded/3/distant/idle-leader-killed", atLeader(killed), idles(11*time.Minute))
+	t.add("*/3/distant/idle-leader-killed", atLeader(killed), idles(11*time.Minute))
 	t.add("*/3/near/forgotten-links-leader-killed", atLeader(killed), behind(simhost.Network{IdleLimit: 5 * second}), idles(10*second))
 	t.add("embedded/3/near/800ms-dials-leader-killed", atLeader(everywhere(dialsTake(800*ms)), killed))
 	t.add("embedded/5/near/two-slow-dialers-leader-killed", atLeader(followersFrom(2, dialsTake(800*ms)), killed))
