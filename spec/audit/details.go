@@ -21,7 +21,7 @@ import (
 // writeEveryGuarantee names each safety property that a model has tested, and each liveness property that held.
 func writeEveryGuarantee(w io.Writer, g *gate.Gate) {
 	for _, m := range Specifications {
-		fmt.Fprintf(w, "\nEvery guarantee of the module %s:\n", m.Name)
+		fmt.Fprintf(w, "\nEvery guarantee that the checker tested in the module %s:\n", m.Name)
 		explored := holding(g, modelsIn(m))
 		for _, p := range slices.Concat(m.Properties, []checker.Property{live.SettlesProperty}) { // only some models add Settles
 			if p.Kind != checker.Sometimes && explored.checked(p.Name) {
