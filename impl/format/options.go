@@ -141,7 +141,7 @@ func (p *Plan) versions() error {
 	case o.Release != "":
 		var err error
 		if p.version, err = metadata.ParseVersion(o.Release); err != nil {
-			return fmt.Errorf("-release-version %w", err)
+			return fmt.Errorf("quorate.format.release.version or -release-version %w", err)
 		}
 	}
 	if p.version > metadata.LatestProduction && !o.Unstable {
