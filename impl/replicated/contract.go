@@ -22,7 +22,7 @@ import "io"
 // A panic in Apply, or an error from Restore, stops the node. A failed snapshot is retried.
 //
 // A machine in memory may have the method IsEmpty of a [DiskMachine]. It then cannot join with data, and can create a cluster
-// even if its Snapshot fails while it is empty. [Open] refuses a method of that name with another signature.
+// even if its Snapshot fails while it is empty. [Open] refuses a method of that name that it cannot call.
 //
 // If a machine also implements [node.Digester], the running nodes compare their states, and so does the check of their
 // recordings, for which the nodes need the same [node.Config].TraceKey. The digest of a DiskMachine must leave out its

@@ -17,8 +17,9 @@ import (
 
 var (
 	errLacksIsEmpty = errors.New("Config.Machine is a DiskMachine without the method IsEmpty() (bool, error): add it (docs/upgrade.md)")
-	errOtherIsEmpty = errors.New("Config.Machine has a method IsEmpty that is not IsEmpty() (bool, error): correct or rename it")
-	errHasData      = errors.New("Config.Machine is not empty, and the cluster's state would replace its data: use an empty machine, " +
+	errOtherIsEmpty = errors.New("the method IsEmpty of Config.Machine cannot be called: declare it as IsEmpty() (bool, error) " +
+		"on the machine's own type, and pass a pointer if that is its receiver")
+	errHasData = errors.New("Config.Machine is not empty, and the cluster's state would replace its data: use an empty machine, " +
 		"or create a new cluster at this node, with only Config.Bootstrap")
 )
 
