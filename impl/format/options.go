@@ -131,7 +131,7 @@ func (p *Plan) versions() error {
 	}
 	switch {
 	case ok && o.Release != "":
-		return fmt.Errorf("-release-version and -feature %s are mutually exclusive", metadata.VersionFeature)
+		return fmt.Errorf("-release-version (or quorate.format.release.version) and -feature %s are mutually exclusive", metadata.VersionFeature)
 	case ok:
 		p.version = metadata.Version(level)
 		if !p.version.Known() || p.version == metadata.LegacyClusterIDVersion {
@@ -141,7 +141,7 @@ func (p *Plan) versions() error {
 	case o.Release != "":
 		var err error
 		if p.version, err = metadata.ParseVersion(o.Release); err != nil {
-			return fmt.Errorf("quorate.format.release.version or -release-version %w", err)
+			return fmt.Errorf("-release-version (or quorate.format.release.version) %w", err)
 		}
 	}
 	if p.version > metadata.LatestProduction && !o.Unstable {
