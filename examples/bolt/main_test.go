@@ -183,3 +183,20 @@ var register = porcupine.Model{
 		return isRight, string(found) + string(c.Value)
 	},
 }
+
+func TestStoreStopsAtALaterVersionsCommand(t *testing.T) {
+	s, err := openStore(filepath.Join(t.TempDir(), "state.db"), nil)
+	require.NoError(t, err)
+	defer s.Close()
+	empty, _ := s.StateDigest()
+	_, err = s.ApplyBatch([]int64{1, 2}, [][]byte{put("key", "value"), []byte(`{"Key": "aw==", "IfMissing": true}`)})
+	require.ErrorContains(t, err, "upgrade this node")
+	index, err := s.Index()
+	require.NoError(t, err)
+	require.Zero(t, index, "the upgraded node must get both commands again")
+
+	_, err = s.ApplyBatch([]int64{1}, [][]byte{put("key", "value")})
+	require.NoError(t, err)
+	written, _ := s.StateDigest()
+	require.NotEqual(t, empty, written)
+}

@@ -25,7 +25,7 @@ type counter struct{ value atomic.Int64 }
 func (c *counter) Apply(b node.Batch) error {
 	for _, r := range b.Records {
 		n, used := binary.Varint(r.Value)
-		if used != len(r.Value) {
+		if used <= 0 || used != len(r.Value) { // it may be of a later version, so the node stops
 			return errors.New("a record is not a number")
 		}
 		c.value.Add(n)
@@ -48,6 +48,9 @@ func (c *counter) Load(r node.SnapshotReader) error {
 	c.value.Store(value)
 	return nil
 }
+
+// StateDigest implements [node.Digester], by which recordings show that the nodes have equal states.
+func (c *counter) StateDigest() (hash uint64, size int64) { return uint64(c.value.Load()), 8 }
 
 // LeaderChange implements [node.Machine].
 func (c *counter) LeaderChange(node.Leadership) {}

@@ -138,3 +138,19 @@ func TestSimulated(t *testing.T) {
 		require.NoError(t, err)
 	}
 }
+
+func TestStoreStopsAtALaterVersionsCommand(t *testing.T) {
+	s := newStore()
+	require.Panics(t, func() { s.Apply([]byte(`{"Key": "k", "IfMissing": true}`)) })
+	require.Empty(t, s.values)
+}
+
+func TestDigestShowsADifferentValue(t *testing.T) {
+	digest := func(values map[string][]byte) uint64 {
+		hash, _ := (&store{values}).StateDigest()
+		return hash
+	}
+	both := map[string][]byte{"a": []byte("1"), "b": []byte("2")}
+	require.Equal(t, digest(both), digest(map[string][]byte{"b": []byte("2"), "a": []byte("1")}))
+	require.NotEqual(t, digest(both), digest(map[string][]byte{"a": []byte("2"), "b": []byte("1")}))
+}

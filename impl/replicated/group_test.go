@@ -88,9 +88,9 @@ func TestBurstOfSubmissionsSharesRoundTrips(t *testing.T) {
 			for range 4 { // the first opens the session and the window
 				began := time.Now()
 				for range size - 1 {
-					nodes[id].Submit(t.Context(), nil)
+					nodes[id].Submit(t.Context(), zeros(1))
 				}
-				must(nodes[id].Submit(t.Context(), nil).Result())
+				must(nodes[id].Submit(t.Context(), zeros(1)).Result())
 				took = append(took, time.Since(began))
 			}
 			t.Log(took)

@@ -130,7 +130,7 @@ func TestStalledMachineDoesNotHideAShortage(t *testing.T) {
 		go c.nodes[1].Apply(c.within(time.Minute), []byte("1"))
 		<-entered
 		c.computers[1].Inject(simhost.FullDisk, time.Minute)
-		_, err := c.nodes[1].Apply(c.within(5*time.Second), make([]byte, 10_000))
+		_, err := c.nodes[1].Apply(c.within(5*time.Second), zeros(10_000))
 		require.Error(c.t, err)
 		require.Regexp(c.t, "^the node waits for space.*; the state machine is more than 2s behind", c.nodes[1].Status().Trouble)
 	})
@@ -139,7 +139,7 @@ func TestStalledMachineDoesNotHideAShortage(t *testing.T) {
 func TestLastingShortageStopsTheNode(t *testing.T) {
 	onDamageable(t, 1, ailing(new(ailments), prometheus.NewRegistry()), func(c *damageable) {
 		c.computers[1].Inject(simhost.FullDisk, time.Hour)
-		_, err := c.nodes[1].Apply(c.within(2*node.DefaultShortageTimeout), make([]byte, 10_000))
+		_, err := c.nodes[1].Apply(c.within(2*node.DefaultShortageTimeout), zeros(10_000))
 		require.ErrorIs(c.t, err, replicated.ErrStopped)
 		require.ErrorIs(c.t, c.nodes[1].Err(), syscall.ENOSPC)
 	})

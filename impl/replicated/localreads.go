@@ -82,11 +82,8 @@ func (n *Node) QueryStale(query []byte) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), n.stallTimeout())
 	defer cancel()
 	if needed := max(n.local.replayTo, acknowledged); !n.local.replayed.Load() || acknowledged > 0 {
-		if err := n.node.WaitApplied(ctx, needed); err == ErrStopped {
+		if err := n.awaitReplay(ctx, needed); err != nil {
 			return nil, err
-		} else if err != nil {
-			return nil, n.withTrouble(fmt.Errorf("%w: the state machine has applied the log only up to offset %d of %d",
-				ErrBusy, n.node.State().Applied, needed))
 		}
 		n.local.replayed.Store(true)
 		n.local.acknowledged.CompareAndSwap(acknowledged, 0)
@@ -96,6 +93,20 @@ func (n *Node) QueryStale(query []byte) ([]byte, error) {
 		return nil, fmt.Errorf("%w: the state machine has not returned from %s", ErrBusy, cmp.Or(n.machine.Call(), "a call"))
 	}
 	return answerQuery(view, query)
+}
+
+// awaitReplay waits until the machine has reached an offset, and has the first state if the node's log has one.
+func (n *Node) awaitReplay(ctx context.Context, needed int64) error {
+	err := n.node.WaitApplied(ctx, needed)
+	if err == nil && n.precedesFirstState() { // the node has crashed before it stored that commit
+		needed = int64(n.node.State().LogEnd)
+		err = n.node.WaitApplied(ctx, needed)
+	}
+	if err == nil || err == ErrStopped {
+		return err
+	}
+	return n.withTrouble(fmt.Errorf("%w: the state machine has applied the log only up to offset %d of %d",
+		ErrBusy, n.node.State().Applied, needed))
 }
 
 // checkRefilled fails until the log has committed what the node may have lost. It then makes queries wait for those records.

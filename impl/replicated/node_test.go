@@ -273,3 +273,6 @@ func TestOpenErrors(t *testing.T) {
 		}
 	})
 }
+
+// zeros returns a command of some size that adds nothing to a counter.
+func zeros(size int) []byte { return bytes.Repeat([]byte("0"), size) }

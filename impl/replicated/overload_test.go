@@ -31,7 +31,7 @@ func TestSubmitIsBoundedInBytes(t *testing.T) {
 	ctx, m := testContext(t), new(faulty)
 	n := open(t, replicated.Config{Bootstrap: true, Machine: m})
 	_, release := m.hang(t, "Apply")
-	command := make([]byte, 1<<20)
+	command := zeros(1<<20)
 	var accepted []*replicated.Future
 	for range 100 {
 		if f := n.Submit(ctx, command); !busy(f) {
@@ -44,7 +44,7 @@ func TestSubmitIsBoundedInBytes(t *testing.T) {
 		must(f.Result())
 	}
 	must(n.Submit(ctx, command).Result())
-	_, err := n.Submit(ctx, make([]byte, 40<<20)).Result()
+	_, err := n.Submit(ctx, zeros(40<<20)).Result()
 	require.ErrorIs(t, err, replicated.ErrTooLarge)
 }
 
@@ -108,7 +108,7 @@ func BenchmarkOverload(b *testing.B) {
 			var succeeded atomic.Int64
 			var calls sync.WaitGroup
 			var memory runtime.MemStats
-			command, began, peak := make([]byte, 256<<10), time.Now(), uint64(0)
+			command, began, peak := zeros(256<<10), time.Now(), uint64(0)
 			for i := range b.N {
 				time.Sleep(time.Until(began.Add(time.Duration(i) * cost / 3)))
 				calls.Go(func() {

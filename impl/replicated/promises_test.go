@@ -109,14 +109,14 @@ func TestFailedCommandsLeaveMemoryDuringAnOutage(t *testing.T) {
 	onDamageable(t, 3, nil, func(c *damageable) {
 		n := c.warmUp(1)
 		c.kill(2, 3)
-		command, before := make([]byte, 1<<20), 0
+		command, before := zeros(1<<20), 0
 		var futures []*replicated.Future
 		for i := range 100 {
 			switch i {
 			case 20:
 				before = heapBytes() // the simulated disk now has a window of them
 			case 50:
-				n.Submit(c.within(time.Hour), nil) // the later ones stay behind it
+				n.Submit(c.within(time.Hour), zeros(1)) // the later ones stay behind it
 			}
 			futures = append(futures, n.Submit(c.within(time.Millisecond), command))
 			_, err := n.Apply(c.within(2*time.Millisecond), command)
@@ -153,15 +153,15 @@ func TestCallsShareAnOverloadedMachine(t *testing.T) {
 				write := func(l load) (err error) {
 					switch n := c.nodes[l.node]; l.kind {
 					case "Apply":
-						_, err = n.Apply(c.within(time.Second), nil)
+						_, err = n.Apply(c.within(time.Second), zeros(1))
 					case "Submit":
-						_, err = n.Submit(c.within(time.Second), nil).Result()
+						_, err = n.Submit(c.within(time.Second), zeros(1)).Result()
 					default:
-						_, err = n.ApplyOnce(c.within(time.Second), <-sessions, 1, nil)
+						_, err = n.ApplyOnce(c.within(time.Second), <-sessions, 1, zeros(1))
 					}
 					return err
 				}
-				c.warmUp(1).Submit(c.within(time.Second), nil) // it must not draw all later calls into the stream
+				c.warmUp(1).Submit(c.within(time.Second), zeros(1)) // it must not draw all later calls into the stream
 				succeeded := make([]atomic.Int64, len(loads))
 				for tick := range 2 * capacity {
 					for i := range 2 * len(loads) {

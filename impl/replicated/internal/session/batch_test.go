@@ -17,6 +17,8 @@ type storedHistory struct {
 func (h *storedHistory) Index() (int64, error)           { return h.index, nil }
 func (h *storedHistory) Result(at int64) ([]byte, error) { return []byte(h.results[at]), nil }
 func (h *storedHistory) Sync(int64) error                { return nil }
+func (h *storedHistory) Label() (string, error)          { return "", nil }
+func (h *storedHistory) SetLabel(string) error           { return nil }
 
 func (h *storedHistory) ApplyAt(at int64, command []byte) ([]byte, error) {
 	h.index, h.results[at] = at, string(h.Apply(command))

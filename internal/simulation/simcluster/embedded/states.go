@@ -4,6 +4,7 @@ package embedded
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 
 	"github.com/quorate/quorate/impl/replicated"
@@ -20,12 +21,38 @@ const (
 type states struct {
 	encode func(replicated.StateMachine) []byte // Workload.State
 
-	first    map[int64][]byte
+	first map[int64][]byte
+	// label is that of the first DiskMachine that was compared.
+	label    string
 	compared int
 	unstable bool // one state has several snapshots, so they cannot be compared
 }
 
+// of returns the state of a machine. That may include the label of a DiskMachine, which differs between healthy nodes. So
+// all machines have the same label for that moment.
 func (s *states) of(m replicated.StateMachine) ([]byte, error) {
+	disk, ok := m.(replicated.DiskMachine)
+	if !ok {
+		return s.capture(m)
+	}
+	own, err := disk.Label()
+	if err != nil {
+		return nil, err
+	}
+	if len(s.first) == 0 {
+		s.label = own
+	}
+	if own == s.label {
+		return s.capture(m)
+	}
+	if err := disk.SetLabel(s.label); err != nil {
+		return nil, err
+	}
+	state, err := s.capture(m)
+	return state, errors.Join(err, disk.SetLabel(own))
+}
+
+func (s *states) capture(m replicated.StateMachine) ([]byte, error) {
 	if s.encode != nil {
 		return bytes.Clone(s.encode(m)), nil
 	}

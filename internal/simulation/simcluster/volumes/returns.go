@@ -28,6 +28,7 @@ var situations = []situation{
 	{"a node is opened again with its machine", isLibrary, (*run).reopen},
 	{"machines in memory create a cluster", isLibrary, (*run).foundInMemory},
 	{"machines on disk create a cluster", isLibrary, (*run).foundOnDisk},
+	{"a user exchanges the storage of machines", isLibrary, (*run).swapStorage},
 }
 
 // keepsItsIdentity reports whether a controller that is formatted again counts as the same voter.
@@ -41,7 +42,7 @@ const explainedWait = "checked: wait of a new voter"
 
 // ExpectedOfReturns returns the counts that a few runs of each situation reach.
 func ExpectedOfReturns() []string {
-	keys := []string{servedWrites, explainedWait}
+	keys := []string{servedWrites, explainedWait, refusedStranger}
 	for _, s := range situations {
 		keys = append(keys, "action: "+s.name)
 	}
@@ -196,21 +197,12 @@ func (r *run) restoreMajority() {
 
 // reopen closes nodes and opens them again in their processes, with the same Config.
 func (r *run) reopen() {
-	a, logsNoFirstState := &application{run: r}, r.Random.OneIn(2)
-	a.startMachine = func(n *simcluster.Node, _ *simhost.Process) replicated.StateMachine {
-		if n.ID == 1 && r.creating && logsNoFirstState {
-			return withoutSnapshot{new(journal)}
-		}
-		return new(journal)
-	}
-	if logsNoFirstState { // a snapshot would replace the machine's state too
+	a := &application{run: r}
+	a.startMachine = func(*simcluster.Node, *simhost.Process) replicated.StateMachine { return new(journal) }
+	if r.Random.OneIn(2) { // only the first record then replaces the machine's state, and no snapshot
 		r.plan.logBytes = 1 << 20
 	}
 	a.create()
-	if logsNoFirstState { // the founder needs a machine whose Snapshot works
-		r.WhileStopped(func() {})
-		r.Until("restart", a.allVote)
-	}
 	for range 1 + r.Random.IntN(4) {
 		r.commitSome()
 		a.reopen(simcluster.Pick(r.Random, r.Nodes...))
