@@ -77,3 +77,46 @@ func TestRestoreReportsTheLossThatItsSourceShows(t *testing.T) {
 		})
 	}
 }
+
+// slowReads is a disk on which a write can fall between two reads of a segment.
+type slowReads struct{ fs.FS }
+
+type slowFile struct{ fs.File }
+
+func (s slowReads) OpenRead(name string) (fs.File, error) {
+	f, err := fs.OpenRead(s.FS, name)
+	if err != nil || !strings.HasSuffix(name, ".log") {
+		return f, err
+	}
+	return slowFile{f}, nil
+}
+
+func (f slowFile) ReadAt(b []byte, at int64) (int, error) {
+	defer time.Sleep(2 * time.Millisecond)
+	return f.File.ReadAt(b, at)
+}
+
+// The node writes its next batches over the padding that the backup has just read.
+func TestBackupOfABusyNode(t *testing.T) {
+	readsSlowly := func(c *damageable) {
+		c.tune = func(cfg *replicated.Config) {
+			tune := cfg.Tune
+			cfg.Tune = func(cfg *node.Config) {
+				tune(cfg)
+				cfg.FS = slowReads{cfg.Host.FS}
+			}
+		}
+	}
+	onDamageable(t, 1, readsSlowly, func(c *damageable) {
+		n, ctx := c.nodes[1], c.within(time.Minute)
+		go func() {
+			for err := error(nil); err == nil; {
+				_, err = n.Apply(ctx, []byte(strings.Repeat("0", 3000)))
+			}
+		}()
+		for i := range 5 {
+			time.Sleep(7 * time.Millisecond)
+			require.NoError(t, n.Backup(ctx, fmt.Sprint("/backup", i)))
+		}
+	})
+}
