@@ -41,18 +41,18 @@ var swaps = []swap{
 
 const refusedStranger = "checked: refused storage"
 
-// swapStorage creates a cluster on disk, and takes some of those actions before and after its first command.
+// swapStorage creates a cluster on disk, and takes those actions in any order, before and after its first command.
 func (r *run) swapStorage() {
 	r.plan.logBytes = 1 << 20 // a node refuses storage that is behind a checkpoint
 	f := r.drawFounding(true)
 	f.create()
 	f.compare()
 	saved := f.storages[r.Nodes[0]].durable.clone()
-	for range 3 + f.random.IntN(3) {
-		if f.random.OneIn(3) {
+	for _, i := range f.random.Perm(len(swaps)) {
+		if f.random.OneIn(4) {
 			r.commitSome()
 		}
-		order, s := f.random.Perm(len(r.Nodes)), simcluster.Pick(f.random, swaps...)
+		order, s := f.random.Perm(len(r.Nodes)), swaps[i]
 		f.crashes = f.random.IntN(3)
 		f.restart(s.name, func() { s.perform(f, r.Nodes[order[0]], r.Nodes[order[1]], saved) })
 	}
