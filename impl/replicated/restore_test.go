@@ -78,45 +78,44 @@ func TestRestoreReportsTheLossThatItsSourceShows(t *testing.T) {
 	}
 }
 
-// slowReads is a disk on which a write can fall between two reads of a segment.
-type slowReads struct{ fs.FS }
+// writtenWhileRead is a disk on which a function runs after each read of a segment.
+type writtenWhileRead struct {
+	fs.FS
+	write func()
+}
 
-type slowFile struct{ fs.File }
+type writtenFile struct {
+	fs.File
+	write func()
+}
 
-func (s slowReads) OpenRead(name string) (fs.File, error) {
-	f, err := fs.OpenRead(s.FS, name)
+func (w writtenWhileRead) OpenRead(name string) (fs.File, error) {
+	f, err := fs.OpenRead(w.FS, name)
 	if err != nil || !strings.HasSuffix(name, ".log") {
 		return f, err
 	}
-	return slowFile{f}, nil
+	return writtenFile{f, w.write}, nil
 }
 
-func (f slowFile) ReadAt(b []byte, at int64) (int, error) {
-	defer time.Sleep(2 * time.Millisecond)
+func (f writtenFile) ReadAt(b []byte, at int64) (int, error) {
+	defer f.write()
 	return f.File.ReadAt(b, at)
 }
 
 // The node writes its next batches over the padding that the backup has just read.
 func TestBackupOfABusyNode(t *testing.T) {
-	readsSlowly := func(c *damageable) {
+	pads := func(c *damageable) {
 		c.tune = func(cfg *replicated.Config) {
-			tune := cfg.Tune
-			cfg.Tune = func(cfg *node.Config) {
-				tune(cfg)
-				cfg.FS = slowReads{cfg.Host.FS}
-			}
+			cfg.Tune = func(cfg *node.Config) { cfg.Host = c.processes[1].Host } // small segments have no padding
 		}
 	}
-	onDamageable(t, 1, readsSlowly, func(c *damageable) {
-		n, ctx := c.nodes[1], c.within(time.Minute)
-		go func() {
-			for err := error(nil); err == nil; {
-				_, err = n.Apply(ctx, []byte(strings.Repeat("0", 3000)))
-			}
-		}()
-		for i := range 5 {
-			time.Sleep(7 * time.Millisecond)
-			require.NoError(t, n.Backup(ctx, fmt.Sprint("/backup", i)))
-		}
+	onDamageable(t, 1, pads, func(c *damageable) {
+		write := func() { must(c.nodes[1].Apply(c.within(time.Minute), zeros(3000))) }
+		write()
+		write()
+		require.Equal(t, 256<<10, len(c.read(1, ".log")), "the segment is padded")
+		backup, err := recovery.Backup(node.Config{Dir: dataDir, Embedded: true, FS: writtenWhileRead{c.disk(1), write}}, "/backup")
+		require.NoError(t, err)
+		require.NotContains(t, fmt.Sprint(backup.Notes), "needs a repair")
 	})
 }
