@@ -1,7 +1,5 @@
 package storage
 
-import "github.com/quorate/quorate/checker/model"
-
 // ClusterID is 0 for none. The clusters of a run are numbered in the order of their creation.
 type ClusterID uint8
 
@@ -31,8 +29,11 @@ type Data struct {
 	Commands [2]ClusterID
 }
 
-func (d Data) index() int {
-	return model.Count(d.Commands[:], func(c ClusterID) bool { return c != 0 })
+func (d Data) index() (n int) {
+	for n < len(d.Commands) && d.Commands[n] != 0 {
+		n++
+	}
+	return n
 }
 
 func (d Data) isEmpty() bool { return d == Data{} }
