@@ -18,6 +18,8 @@ type Target struct {
 	Active Set
 	// Stopped holds the replicas that returned from an unclean stop and may have lost data.
 	Stopped Set
+	// Emptied holds those of them whose directory is gone, so that they may have lost everything.
+	Emptied Set
 	// MinISR is min.insync.replicas. Kafka caps it at a number of replicas.
 	MinISR int
 	// HasELR is set if the feature eligible.leader.replicas.version is enabled.
@@ -85,6 +87,9 @@ func (r *Rules) Change(p Partition, t Target) Partition {
 		n.Last = None
 	case r.RecallsLast && leader == None && p.Last == None && p.InSync().Len() == 1 && n.InSync() == 0:
 		n.Last = (p.InSync() & n.Replicas).First()
+	}
+	if r.ForgetsEmptied && t.Emptied.Has(n.Last) && n.Replicas != Of(n.Last) {
+		n.Last = None // any other replica may have more, and only an operator can tell which has most
 	}
 	if elected || p.Replicas&^n.Replicas != 0 || t.ShrinkElects && p.ISR&^n.ISR != 0 { // a removed replica must see a new leader epoch
 		n.LeaderEpoch++

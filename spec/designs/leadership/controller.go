@@ -51,7 +51,8 @@ func (m *machine) register(s *State, b int, half bool) bool {
 		return false
 	}
 	t := c.without(b)
-	if !m.rules.WasClean(n) && m.hasELR(c) {
+	lacksDirectory := m.rules.DistrustsRecreated && Set(c.Offline).Has(int8(b))
+	if (!m.rules.WasClean(n) || lacksDirectory) && m.hasELR(c) {
 		t.Stopped = 1 << b
 	}
 	if m.rules.Removes(c, b) {

@@ -40,6 +40,9 @@ func (m *machine) formatStep(_ int, i contract.Instance) string {
 	if i.Args>>4&1 == 1 {
 		half = ", and is deposed before its second batch is committed"
 	}
+	if a == Register && i.Args&retired != 0 {
+		half = ", without a directory that it has retired"
+	}
 	switch a {
 	case Fetch:
 		if half != "" {
@@ -54,8 +57,6 @@ func (m *machine) formatStep(_ int, i contract.Instance) string {
 		return fmt.Sprintf("ExpireTogether(%s and %s)", who, name(int8(i.Args>>2&3)))
 	case AlterPartition:
 		return fmt.Sprintf("AlterPartition(%s)", []string{"refused", "accepted"}[i.Args&1])
-	case LoseDirectory:
-		return fmt.Sprintf("LoseDirectory(%s)", []string{"not reported", "reported as failed"}[i.Args&1])
 	case Reassign:
 		return fmt.Sprintf("Reassign(to %s)", Set(i.Args))
 	case SetMinISR:

@@ -1,39 +1,45 @@
 package leadership
 
-// This file models a broker with several log directories, which can start without the one that had the replica. Its stop still counts as
-// clean, since it looks only at the directories that it has. It creates the replica again, empty (KAFKA-21954).
-
-// loseDirectory removes the replica's directory from a broker that has stopped cleanly.
+// This file models a broker with several log directories, which can start without one of them. Its stop still counts as
+// clean, since it looks only at those that it has. It creates a missing replica again, empty (KAFKA-21954).
 //
-// If the broker has reported a failure of that directory, its registration already lacks it, and the replica stays offline until it is
-// assigned. Otherwise the worst order is taken: the next process assigns the replica before it registers, which looks like a move
-// between two working directories. Only its registration then shows the loss.
-func (m *machine) loseDirectory(s *State, b int, isReported bool) bool {
+// Here the metadata always names the replica's directory. disks_test.go specifies how the controller keeps that true.
+
+// loseDirectory removes the replica's directory from a broker that has stopped or crashed, and is fenced.
+func (m *machine) loseDirectory(s *State, b int) bool {
 	n := &s.B[b]
-	if n.Clean != 1 {
+	if n.Up == 1 || !Set(s.C.Fenced).Has(int8(b)) {
 		return false
 	}
 	n.Log = Log{}
 	s.Failed |= 1 << b
-	if isReported {
-		s.C.Offline |= 1 << b
-	} else {
-		n.Clean = cleanWithoutDirectory
-	}
+	s.C.Offline |= 1 << b
 	return true
 }
 
+// registerRetired registers a broker that has stopped cleanly, without a directory that did not hold the replica
+// (KIP-1066).
+func (m *machine) registerRetired(s *State, b int) bool {
+	n := &s.B[b]
+	if n.Clean == 0 {
+		return false
+	}
+	if m.rules.DistrustsRetired {
+		n.Clean = 0
+	}
+	return m.register(s, b, false)
+}
+
 // assignDirectory moves an offline replica to a working directory, before or after its broker registers
-// (handleAssignReplicasToDirs). A member of a leader's ISR stays, since it has joined with its new log.
+// (handleAssignReplicasToDirs). It leaves even a leader's ISR, which it may have joined with its former log.
 func (m *machine) assignDirectory(s *State, b int) bool {
 	c := &s.C
 	if !Set(c.Offline).Has(int8(b)) {
 		return false
 	}
-	isEligible := c.P.ELR.Has(int8(b)) || c.P.Leader == None && c.P.ISR.Has(int8(b))
-	if m.rules.DistrustsRecreated && isEligible {
+	if m.rules.DistrustsRecreated && c.P.Candidates().Has(int8(b)) {
 		t := c.without(b)
-		t.Stopped = 1 << b
+		t.Stopped, t.Emptied = 1<<b, 1<<b
 		m.change(s, t)
 	}
 	c.Offline &^= 1 << b

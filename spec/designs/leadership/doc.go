@@ -7,6 +7,7 @@
 // actions, broker.go the brokers', and directories.go the loss of a disk.
 // `quorate metadata check` also validates a cluster's metadata log with [Partition.Judge] and Change.
 //
+// disks_test.go specifies which replicas kraftd trusts when directories move, fail or are retired, and brokers crash.
 // pipeline_test.go specifies how kraftd's controller decides before its earlier decisions are committed.
 //
 // # Other properties

@@ -24,7 +24,7 @@ type Model struct {
 	NoELR bool
 	// EnablesELR begins with that level, and raises it at any time.
 	EnablesELR bool
-	// LosesDirectories lets a broker that has stopped cleanly return without the replica's directory. That counts as a cut.
+	// LosesDirectories lets a broker return without the replica's directory, which counts as a cut, or without another.
 	LosesDirectories bool
 	// Late lets followers, as well as leaders, lag behind the metadata log.
 	Late bool
@@ -101,8 +101,8 @@ var Models = []Model{
 		Brokers: 2, MinISR: 2, Messages: 2, Epochs: 5, Crashes: 2, Cuts: 1, MinISRs: 1, Alters: 3, Prefers: true,
 	},
 	{
-		Name: "leadership-directories", Why: "a broker stops cleanly, and returns without the directory that had its replica",
-		Brokers: 2, MinISR: 2, Messages: 1, Epochs: 5, Cuts: 1, Expired: 1, Stops: 2, Alters: 1, Prefers: true, LosesDirectories: true, Settles: true,
+		Name: "leadership-directories", Why: "brokers stop or crash, and return without the directory that had the replica, or without another",
+		Brokers: 2, MinISR: 2, Messages: 1, Epochs: 4, Crashes: 1, Cuts: 1, Expired: 1, Stops: 1, Alters: 1, Prefers: true, LosesDirectories: true, Settles: true,
 	},
 	{
 		Name: "leadership-elr-enabled", Why: "eligible leader replicas are enabled while brokers crash, and the partition always gets a leader again",

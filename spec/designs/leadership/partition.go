@@ -56,3 +56,6 @@ func (p *Partition) InSync() Set {
 	}
 	return p.ELR
 }
+
+// Candidates returns the replicas that lead, or may be elected without an operator's consent.
+func (p *Partition) Candidates() Set { return p.ISR | p.ELR | Of(p.Last) }

@@ -17,7 +17,7 @@ var pins = map[string]module.Pin{
 	"leadership-min-isr":          {Distinct: 106594, Depth: 24},
 	"leadership-offline":          {Distinct: 19479, Depth: 16},
 	"leadership-recovery":         {Distinct: 121992, Depth: 28},
-	"leadership-directories":      {Distinct: 66313, Depth: 23},
+	"leadership-directories":      {Distinct: 63440, Depth: 23},
 	"leadership-elr-enabled":      {Distinct: 23108, Depth: 20},
 	"leadership-without-elr":      {Distinct: 382, Depth: 13},
 	"leadership-no-rebalance":     {Distinct: 1496, Depth: 11},

@@ -12,6 +12,8 @@ type Rules struct {
 	LastKnownMayLead func(p *Partition, t *Target) bool
 	// RecallsLast makes the last in-sync replica the last known leader, if the partition lost its leader before the ELR was enabled.
 	RecallsLast bool
+	// ForgetsEmptied makes a replica whose directory is gone stop being the last known leader, unless it is the only one.
+	ForgetsEmptied bool
 
 	// MayJoin reports whether the controller accepts replica b into the ISR, given the incarnation that the leader
 	// names.
@@ -36,6 +38,8 @@ type Rules struct {
 	AnyDirectory bool
 	// DistrustsRecreated makes a replica ineligible when it is assigned away from a directory that its broker no longer has.
 	DistrustsRecreated bool
+	// DistrustsRetired makes a replica ineligible when its broker registers without another directory.
+	DistrustsRetired bool
 
 	// Counts returns the replicas that the leader waits for before it commits.
 	Counts func(n *Broker, stopping Set) Set
@@ -66,7 +70,7 @@ type Rules struct {
 func ReleasedRules() *Rules {
 	r := CleanRules()
 	r.KeepsELR, r.Moves = releasedELR, releasedMoves
-	r.RecallsLast, r.DistrustsRecreated, r.WasClean = false, false, releasedClean
+	r.RecallsLast, r.DistrustsRecreated, r.ForgetsEmptied = false, false, false
 	return r
 }
 
@@ -80,8 +84,6 @@ func EarlierRules() *Rules {
 	}
 	return r
 }
-
-func releasedClean(n *Broker) bool { return n.Clean != 0 }
 
 func releasedELR(p *Partition, t *Target) Set { return (p.ELR | p.ISR) &^ t.ISR &^ t.Stopped }
 
@@ -111,6 +113,7 @@ func CleanRules() *Rules {
 		KeepsELR:         func(p *Partition, t *Target) Set { return (p.ELR | p.ISR) & t.Replicas &^ t.ISR &^ t.Stopped },
 		LastKnownMayLead: func(p *Partition, t *Target) bool { return t.Active.Has(p.Last) },
 		RecallsLast:      true,
+		ForgetsEmptied:   true,
 
 		MayJoin: func(c *Controller, b int, life Life) bool {
 			return c.active().Has(int8(b)) && life != EarlierLife

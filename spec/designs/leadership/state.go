@@ -65,8 +65,7 @@ func (c *Controller) unfenced() Set { return Set(c.Registered &^ c.Fenced) }
 type Broker struct {
 	Log Log // a crash may truncate the log, because Kafka does not flush it
 	Up  uint8
-	// Clean is 1 if the last process stopped cleanly and the controller has not seen a newer one. It is
-	// cleanWithoutDirectory instead if the next registration will also lack a directory of the last one.
+	// Clean is 1 if the last process stopped cleanly and the controller has not seen a newer one.
 	Clean uint8
 
 	// The broker's view of the metadata, and whether that view is current.
@@ -86,8 +85,6 @@ type Broker struct {
 	Truncating uint8
 	Delayed    Response
 }
-
-const cleanWithoutDirectory = 2
 
 // Life is a broker's incarnation, as another party knows it.
 type Life uint8
