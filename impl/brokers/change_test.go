@@ -94,6 +94,7 @@ func TestChangeMatchesSpec(t *testing.T) {
 
 		c := cause{gone: int32(r.IntN(anyBroker+1)) - 1, election: election(r.IntN(3))}
 		c.lost = c.gone != nobody && r.IntN(2) == 0
+		c.emptied = c.lost && n%2 == 0
 		gone := leadership.Of(int8(c.gone))
 		target := old.Same()
 		target.ISR = set(old.Replicas) &^ gone
@@ -102,6 +103,9 @@ func TestChangeMatchesSpec(t *testing.T) {
 		target.MinISR = min(int(minISR[0]-'0'), old.Replicas.Len())
 		if c.lost {
 			target.Stopped = gone
+		}
+		if c.emptied {
+			target.Emptied = gone
 		}
 		to := *p
 		to.Isr = ids(target.ISR)

@@ -113,7 +113,7 @@ func (d *draft) directories(b *image.Broker, q *kmsg.BrokerHeartbeatRequest) {
 	if reportsFailure(d.m, b, q) {
 		for p := range d.m.PartitionsOn(b.BrokerID) {
 			if i := slices.Index(p.Replicas, b.BrokerID); i >= 0 && i < len(p.Directories) && has(p.Directories[i]) {
-				d.goes(p, b.BrokerID, false)
+				d.goes(p, cause{gone: b.BrokerID})
 			}
 		}
 		if rest := slices.DeleteFunc(slices.Clone(b.LogDirs), has); len(rest) > 0 { // a broker without directories exits by itself

@@ -144,6 +144,14 @@ func (j *validator) explain(p *partition, old *leadership.Partition, r *records.
 			}
 		}
 	}
+	isForgotten := old.Last != leadership.None && is.Last == leadership.None && is.Leader == leadership.None
+	if isForgotten && base.HasELR && !moves { // kraftd forgets a last known leader whose directory is gone
+		emptied := base
+		emptied.Active &^= leadership.Of(old.Last)
+		if try(returned, old.Last, emptied) {
+			return first
+		}
+	}
 	if (old.Leader == leadership.None || same(old, is)) && try(joins, leadership.None, base) {
 		return first
 	}

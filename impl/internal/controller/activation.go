@@ -36,6 +36,7 @@ type term struct {
 	interrupted atomic.Bool
 	pipeline    pipeline
 	sessions    *brokers.Sessions
+	assignments waitingAssignments
 	// committed is a read-only copy of the applied metadata without the partitions. It needs no lock.
 	committed atomic.Pointer[image.Image]
 }

@@ -37,6 +37,7 @@ const (
 	nullValue        = "Only DELETE may have a null value"
 	hostSpelling     = "The host of an ACL matches its address in any spelling"
 	lostDirectory    = "A replica whose directory is gone is not an eligible leader"
+	movesWait        = "A move between directories waits for the broker's next heartbeat"
 	lateELR          = "The last leader is remembered even if eligible leader replicas are enabled after it has gone"
 	ownMinISR        = "The replicas of partition 0 do not limit the `min.insync.replicas` of other partitions"
 )

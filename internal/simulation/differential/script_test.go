@@ -36,7 +36,7 @@ func TestScriptsLeaveValidLogs(t *testing.T) {
 				for range 400 {
 					waiting = append(waiting, Requests(Step{bag[r.IntN(len(bag))], r.Uint64()}, side.m, side.next)...)
 					for len(waiting) > 0 && r.IntN(5) > 0 {
-						side.exchange(call{q: waiting[0]}) // an invalid request may close the connection
+						side.exchangeWithHeartbeats(call{q: waiting[0]}) // an invalid request may close the connection
 						side.tail()
 						waiting = waiting[1:]
 					}

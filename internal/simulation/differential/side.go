@@ -332,7 +332,10 @@ func (s *Side) observe(c call) Outcome {
 		offline = offline || p.Leader < 0 && len(p.EligibleLeaderReplicas)+len(p.LastKnownElr) > 0
 	}
 	earlier := s.m.Copy()
-	resp, err := s.exchange(c)
+	if b := s.awaited(c); b != nil && b.InControlledShutdown && !b.Fenced { // every heartbeat advances the shutdown
+		o.Intended = movesWait
+	}
+	resp, err := s.exchangeWithHeartbeats(c)
 	if errors.Is(err, os.ErrDeadlineExceeded) {
 		fail("%s: no response to %s", s.addr, o.Request)
 	}
