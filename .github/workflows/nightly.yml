@@ -16,7 +16,7 @@ jobs:
       matrix: # the parts of make check-deep
         part: [deep-models, test-release, repeat, deep-simulation, deep-nodes, deep-interop, deep-suite, deep-kafka, fuzz]
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # the upgrade builds the latest release
       - uses: actions/setup-go@v5
@@ -37,7 +37,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 200
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # the tests begin with a released chart
       - uses: actions/setup-go@v5
