@@ -123,7 +123,7 @@ func (r *Replica) removeVoter(in *Input) {
 // response. (UpdateVoterHandler)
 func (r *Replica) updateVoter(in *Input) {
 	refused := r.checkVoterChange(in)
-	at := slices.IndexFunc(r.voters, func(k ReplicaKey) bool { return k.matches(in.Voter.Key) })
+	at := slices.Index(r.voters, in.Voter.Key) // giving an entry a directory id would be a removal and an addition
 	switch {
 	case refused.Error != None:
 	case in.Error != None:
