@@ -55,6 +55,7 @@ func (p *Probe) query(ctx context.Context, address string, ask func(*session, *R
 	r.closesLogin = r.handshake != nil && dialer.Login != sasl.Login{} && errors.Is(err, io.EOF)
 	r.hangs = connected && timedOut(err)
 	r.silent = r.hangs || errors.Is(err, syscall.ECONNREFUSED)
+	r.unreached = r.hangs || !connected
 	r.Text = "no answer: " + err.Error()
 	if r.hangs {
 		r.Text = "no answer: the connection was accepted, but the request timed out"
