@@ -144,13 +144,13 @@ func noneUsableTrimmed(w *world) {
 type overtaken struct {
 	*journal.Memory
 	since func()
+	reads int
 }
 
 func (o *overtaken) Checkpoints(ctx context.Context) ([][]byte, error) {
 	all, err := o.Memory.Checkpoints(ctx)
-	if f := o.since; f != nil {
-		o.since = nil
-		f()
+	if o.reads++; o.reads == 2 { // the first looks for losses
+		o.since()
 	}
 	return all, err
 }
@@ -169,7 +169,7 @@ func TestTrimmedWhileChoosing(t *testing.T) {
 			_, err := a.Trim(w.ctx, false)
 			require.NoError(t, err)
 		}
-		w.journal = &overtaken{w.mem, func() {
+		w.journal = &overtaken{Memory: w.mem, since: func() {
 			for _, name := range []string{"c", "d"} {
 				a.fill(name, 10)
 				a.checkpoint()
@@ -276,11 +276,13 @@ func recreated(w *world) {
 	w.mem.Recreate("journal-2")
 	err := w.refused()
 	require.ErrorIs(w.t, err, checkpoint.ErrForeign)
-	b := w.start("", func(c *registry.Config) { c.AcceptNewJournal = true })
+	b := w.start("", accepting)
 	names, err := b.DB().Subjects(w.ctx, "", true)
 	require.NoError(w.t, err)
 	require.Empty(w.t, names)
+	require.Equal(w.t, 11, b.write(reg("b", "new")).ID, "the ids of the image are skipped")
 	b.fill("b", 30)
+	require.Equal(w.t, b.digest(), w.start("").digest(), "the consent lasts")
 	b.checkpoint()
 	c := w.start("")
 	require.Equal(w.t, "journal-2", c.Began().From.Journal)
@@ -288,7 +290,7 @@ func recreated(w *world) {
 }
 
 // Scenario 16: the journal loses its tail. An image that includes the lost records is not used, even after the
-// journal has grown past it, and an instance that applied them stops.
+// journal has grown past it, and an instance that applied them stops. Going on needs the operator's consent.
 func ahead(w *world) {
 	a := w.start("")
 	a.fill("a", 10)
@@ -302,7 +304,9 @@ func ahead(w *world) {
 		require.Fail(w.t, "an instance goes on with what the journal has lost")
 	}
 	require.ErrorIs(w.t, a.Err(), registry.ErrRewound)
-	b := w.start("")
+	require.ErrorIs(w.t, w.refused(), checkpoint.ErrLost)
+	b := w.start("", accepting)
+	require.Equal(w.t, 21, b.write(reg("b", "new")).ID, "the ids of the image are skipped")
 	require.EqualValues(w.t, 9, b.Began().From.Offset)
 	require.EqualValues(w.t, 1, b.metric("images_rejected_total"))
 	for range 3 { // grow the journal past the offset of the image

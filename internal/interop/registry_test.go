@@ -18,8 +18,11 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/quorate/quorate/internal/shared/launch"
+	"github.com/quorate/quorate/internal/shared/testlevel"
 )
 
 // journalTopic is the topic that holds the registry's journal.
@@ -30,9 +33,7 @@ const journalTopic = "kafkasql-journal"
 // the same digest as before and as an instance that never used an image. Kafka's own tool reports the topic's
 // offsets after a trim.
 func TestRegistry(t *testing.T) {
-	command := filepath.Join(t.TempDir(), "registry")
-	out, err := exec.Command("go", "build", "-C", "../../impl/registry", "-o", command, "./cmd/registry").CombinedOutput()
-	require.NoError(t, err, "build the registry:\n%s", out)
+	command := buildRegistry(t)
 	broker := startBroker(t)
 	images := filepath.Join(t.TempDir(), "images")
 	run := func(args ...string) []string {
@@ -106,6 +107,46 @@ func TestRegistry(t *testing.T) {
 	said := refused.Output()
 	require.Equal(t, 3, refused.ProcessState.ExitCode(), "%s", said)
 	require.Contains(t, said, fmt.Sprintf("the journal begins at offset %d: the first missing offset is", first.Offset))
+}
+
+func buildRegistry(t *testing.T) string {
+	command := filepath.Join(t.TempDir(), "registry")
+	out, err := exec.Command("go", "build", "-C", "../../impl/registry", "-o", command, "./cmd/registry").CombinedOutput()
+	require.NoError(t, err, "build the registry:\n%s", out)
+	return command
+}
+
+// TestRegistryWithoutItsTopic deletes the journal of a killed instance, whose database is then the last copy.
+func TestRegistryWithoutItsTopic(t *testing.T) {
+	testlevel.Require(t, testlevel.Release)
+	command, broker := buildRegistry(t), startBroker(t)
+	args := []string{"run", "--brokers", broker.bootstrap, "--listen", "127.0.0.1:0", "--dir", t.TempDir()}
+	a := startRegistry(t, "a", command, args)
+	a.fill(t, 0, 3)
+	schemas := a.ask(t, http.MethodGet, "/schemas", nil)
+	a.process.Kill()
+	client, err := kgo.NewClient(kgo.SeedBrokers(broker.bootstrap))
+	require.NoError(t, err)
+	defer client.Close()
+	_, err = kadm.NewClient(client).DeleteTopic(t.Context(), journalTopic)
+	require.NoError(t, err)
+
+	b := &instance{name: "b", process: launch.StartTest(t, exec.Command(command, args...))}
+	eventually(t, "the instance keeps its database", func() bool {
+		return strings.Contains(b.process.Output(), "may be the last copy") && listening.MatchString(b.process.Output())
+	})
+	b.url = "http://" + listening.FindStringSubmatch(b.process.Output())[1]
+	eventually(t, "it serves its schemas", func() bool {
+		answer, err := http.Get(b.url + "/schemas")
+		return err == nil && answer.Body.Close() == nil && answer.StatusCode == http.StatusOK
+	})
+	require.JSONEq(t, string(schemas), string(b.ask(t, http.MethodGet, "/schemas", nil)))
+	b.process.Kill()
+
+	c := startRegistry(t, "c", command, append(args, "--accept-new-journal"))
+	registered := c.ask(t, http.MethodPost, "/subjects/new/versions", map[string]string{"schema": `"long"`})
+	require.Contains(t, string(registered), `"id":4`)
+	t.Logf("3 schemas were kept, and the next is %s", registered)
 }
 
 // broker is a Kafka node with both the broker and the controller role.

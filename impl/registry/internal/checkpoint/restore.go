@@ -21,13 +21,6 @@ import (
 	"github.com/quorate/quorate/impl/registry/internal/trace"
 )
 
-// Errors that stop a start.
-var (
-	// ErrForeign means that all checkpoints belong to another journal, while this one is untrimmed. It may have
-	// been recreated by mistake.
-	ErrForeign = errors.New("all checkpoints belong to another journal: it was recreated, or the wrong one is configured")
-)
-
 // MissingError means that no image is usable, and the journal has been trimmed.
 type MissingError struct {
 	// First is the first offset that is lost, and Start is the journal's start.
@@ -59,12 +52,17 @@ type Restored struct {
 	Scan, Fetch, Verify, Load, Migration time.Duration
 }
 
-// List returns the journal's checkpoints, oldest first, and the number of records that this version cannot read.
+// List returns the journal's checkpoints, oldest first, and the number of other records, such as notes.
 func (m *Manager) List(ctx context.Context) (commits []Commit, unknown int, err error) {
 	records, err := m.Journal.Checkpoints(ctx)
 	if err != nil {
 		return nil, 0, fmt.Errorf("read the list of checkpoints: %w", err)
 	}
+	commits, unknown = commitsOf(records)
+	return commits, unknown, nil
+}
+
+func commitsOf(records [][]byte) (commits []Commit, unknown int) {
 	for _, r := range records {
 		c, err := Decode(r)
 		if err != nil {
@@ -73,7 +71,7 @@ func (m *Manager) List(ctx context.Context) (commits []Commit, unknown int, err 
 		}
 		commits = append(commits, c)
 	}
-	return commits, unknown, nil
+	return commits, unknown
 }
 
 // Manifests returns the commits that are stored beside the images.
@@ -118,11 +116,10 @@ func (m *Manager) View(ctx context.Context) (View, error) {
 }
 
 // Restore creates a database in the file to. It uses the best usable image, or creates an empty database if the
-// journal is untrimmed. With acceptNew, a journal that matches no checkpoint is accepted as new. It may return a
-// *MissingError or ErrForeign.
-func (m *Manager) Restore(ctx context.Context, to string, acceptNew bool) (Restored, error) {
+// journal is untrimmed. It may return a *MissingError. Call [Manager.FindLosses] first.
+func (m *Manager) Restore(ctx context.Context, to string) (Restored, error) {
 	for try := 1; ; try++ {
-		r, late, err := m.restore(ctx, to, acceptNew)
+		r, late, err := m.restore(ctx, to)
 		if missing := (*MissingError)(nil); errors.As(err, &missing) {
 			if late && try < 5 {
 				continue
@@ -135,7 +132,7 @@ func (m *Manager) Restore(ctx context.Context, to string, acceptNew bool) (Resto
 
 // restore makes one attempt. It sets late if the images or records that it chose were deleted in the meantime, in
 // which case newer ones exist.
-func (m *Manager) restore(ctx context.Context, to string, acceptNew bool) (r Restored, late bool, err error) {
+func (m *Manager) restore(ctx context.Context, to string) (r Restored, late bool, err error) {
 	began := m.Now()
 	v, err := m.View(ctx)
 	if err != nil {
@@ -170,10 +167,6 @@ func (m *Manager) restore(ctx context.Context, to string, acceptNew bool) (r Res
 	if now.Start > v.Start || !m.Rules.MayReplay(v) {
 		return r, t.gone || now.Start > v.Start, &MissingError{First: t.first, Start: v.Start, Reasons: t.reasons}
 	}
-	if t.foreign > 0 && t.foreign == len(t.reasons) && !acceptNew {
-		m.record(trace.Event{Action: trace.GiveUp, Offset: 0, Reason: ErrForeign.Error()})
-		return r, false, fmt.Errorf("journal %s: %w", v.Journal, ErrForeign)
-	}
 	m.record(trace.Event{Action: trace.ReplayAll, Offset: -1})
 	if len(t.reasons) > 0 {
 		slog.Warn("no usable checkpoint: replaying the whole journal", "records", v.End)
@@ -188,10 +181,9 @@ type trial struct {
 	v  View
 	to string
 	r  *Restored
-	// These describe the unusable images: why each is unusable, how many belong to another journal, the offset
-	// after the newest image that the journal was trimmed past, and whether a listed image is missing.
+	// These describe the unusable images: why each is unusable, the offset after the newest image that the journal
+	// was trimmed past, and whether a listed image is missing.
 	reasons []error
-	foreign int
 	first   int64
 	gone    bool
 }
@@ -225,9 +217,6 @@ func (t *trial) try(ctx context.Context, commits []Commit) (ok bool, err error) 
 			}
 			t.gone = t.gone || errors.Is(err, objects.ErrNotExist)
 			m.record(trace.Event{Action: trace.RejectImage, Checkpoint: c.ID, Key: c.Key, Offset: c.Offset, Reason: err.Error()})
-		}
-		if errors.Is(err, ErrOtherJournal) {
-			t.foreign++
 		}
 		if errors.Is(err, ErrBeforeStart) {
 			t.first = max(t.first, c.Offset+1)

@@ -104,7 +104,8 @@ func good(n int) string {
 }
 
 // Collect deletes the images that are no longer needed, and returns their keys. It first verifies the kept images,
-// because an older image must be kept in place of a damaged one.
+// because an older image must be kept in place of a damaged one. It never deletes an image whose records the journal
+// is known to have lost.
 func (m *Manager) Collect(ctx context.Context) (deleted []string, err error) {
 	kept, v, err := m.Kept(ctx, true)
 	if err != nil {
@@ -120,12 +121,23 @@ func (m *Manager) Collect(ctx context.Context) (deleted []string, err error) {
 		ids[i] = c.ID
 		keys[i] = c
 	}
+	stored := map[string]bool{}
 	for _, o := range all {
-		image := o.Key
+		stored[o.Key] = true
+	}
+	for _, o := range all {
+		image := strings.TrimSuffix(o.Key, acceptedSuffix)
 		if before, ok := strings.CutSuffix(image, manifestSuffix); ok {
 			image = before + imageSuffix
 		}
 		if !m.Rules.Garbage(image, m.Now().Sub(o.Time), m.Grace, keys, m.Keep) {
+			continue
+		}
+		isLast, err := m.isLastCopy(ctx, v, image, stored)
+		if err != nil {
+			return deleted, fmt.Errorf("compare %s with the journal: %w", image, err)
+		}
+		if isLast {
 			continue
 		}
 		offset, _ := OffsetOfKey(image)

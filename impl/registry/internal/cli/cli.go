@@ -112,7 +112,7 @@ func code(err error) int {
 		return exitUsage
 	case errors.As(err, &missing), errors.As(err, &hole):
 		return exitMissing
-	case errors.Is(err, checkpoint.ErrForeign):
+	case errors.Is(err, checkpoint.ErrForeign), errors.Is(err, checkpoint.ErrLost):
 		return exitForeign
 	}
 	return exitFailed

@@ -176,6 +176,10 @@ func (d *DB) ApplyDecoded(ctx context.Context, records []Record, ops []*Op) (res
 
 // apply executes an operation. If it returns a [*Refusal], nothing has changed.
 func (d *DB) apply(ctx context.Context, op *Op) (Result, error) {
+	if op.Type == OpSkipIDs { // in any mode
+		d.nextID = max(d.nextID, op.NextID)
+		return Result{}, nil
+	}
 	if d.modes || op.ID != 0 {
 		if err := d.mayChange(ctx, op, d.stmts.setting.QueryRowContext); err != nil {
 			return Result{}, err

@@ -11,8 +11,9 @@ import (
 )
 
 // Vocabulary is the highest version of operations that this binary knows. Version 2 added rules and metadata,
-// explicit ids, modes, and settings other than the level. Version 3 added [Op.PastDeleted].
-const Vocabulary = 3
+// explicit ids, modes, and settings other than the level. Version 3 added [Op.PastDeleted], and version 4
+// [OpSkipIDs].
+const Vocabulary = 4
 
 // The operations.
 const (
@@ -23,6 +24,8 @@ const (
 	OpDeleteConfig  = "delete-config"
 	OpSetMode       = "set-mode"
 	OpDeleteMode    = "delete-mode"
+	// OpSkipIDs keeps new schemas from getting the ids of lost ones, which may still be imported.
+	OpSkipIDs = "skip-ids"
 )
 
 // Op is a journal record. It is self-contained, so that applying it is deterministic: anything generated or looked
@@ -59,6 +62,8 @@ type Op struct {
 	Permanent bool `json:"permanent,omitempty"`
 	// PastDeleted allows a soft deletion although deleted schemas refer to its target.
 	PastDeleted bool `json:"pastDeleted,omitempty"`
+	// NextID is the least id that OpSkipIDs leaves for new schemas.
+	NextID int `json:"nextId,omitempty"`
 
 	// These fields are derived when an OpRegister is decoded: the stored references, metadata and rules, any error
 	// in them, and the schema's hash.
@@ -88,6 +93,9 @@ func (o *Op) Encode() ([]byte, error) {
 	if o.PastDeleted {
 		o.Vocabulary = 3
 	}
+	if o.Type == OpSkipIDs {
+		o.Vocabulary = 4
+	}
 	return json.Marshal(o)
 }
 
@@ -109,6 +117,10 @@ func DecodeOp(record []byte) (*Op, error) {
 		return &o, nil
 	case OpSetMode, OpDeleteMode:
 		if o.Vocabulary >= 2 {
+			return &o, nil
+		}
+	case OpSkipIDs:
+		if o.Vocabulary >= 4 {
 			return &o, nil
 		}
 	}

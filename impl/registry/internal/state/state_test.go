@@ -192,7 +192,7 @@ func TestNoRoom(t *testing.T) {
 func TestUnknownOperation(t *testing.T) {
 	ctx := context.Background()
 	d, j := open(t, t.TempDir()), &journal{t: t}
-	for _, value := range []string{`{"v":4,"type":"register"}`, `{"v":1,"type":"set-mode"}`, `{"v":1,"type":"what"}`, `x`, `{}`} {
+	for _, value := range []string{`{"v":5,"type":"register"}`, `{"v":1,"type":"set-mode"}`, `{"v":1,"type":"what"}`, `x`, `{}`} {
 		results, err := d.Apply(ctx, []Record{j.add(register("a", value)), {Offset: j.records[len(j.records)-1].Offset + 1, Value: []byte(value)}})
 		require.ErrorIs(t, err, ErrUnknownOp)
 		require.Len(t, results, 1)

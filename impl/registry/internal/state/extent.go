@@ -1,0 +1,28 @@
+package state
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+)
+
+// Extent says how much a database holds.
+type Extent struct {
+	Position
+	// NextID is above all schema ids that were ever given.
+	NextID int
+}
+
+// ExtentOf reads an existing file that is not open. Unlike [Look], it merges the write-ahead log of a killed process.
+func ExtentOf(ctx context.Context, path string) (e Extent, err error) {
+	db, err := sql.Open("sqlite", dsn(path, "mode=rw", "_pragma=synchronous(off)"))
+	if err != nil {
+		return e, err
+	}
+	defer func() { err = errors.Join(err, db.Close()) }()
+	if e.Position, err = position(ctx, db); err != nil {
+		return e, err
+	}
+	err = db.QueryRowContext(ctx, `SELECT value FROM counters WHERE name = 'schema'`).Scan(&e.NextID)
+	return e, err
+}
