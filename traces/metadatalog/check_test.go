@@ -454,3 +454,16 @@ func TestClusterIDIsKnown(t *testing.T) {
 		assert.Equal(t, newer, r.Newer, "%q", record)
 	}
 }
+
+// kraftd forgets a last known leader whose directory is gone. The partition may then stay without a leader.
+func TestEmptiedLastLeader(t *testing.T) {
+	offline, forget := change(-1), change(noChange)
+	offline.Isr, offline.LastKnownElr, forget.LastKnownElr = []int32{}, []int32{1}, []int32{}
+	m := three().op(change(noChange, 1)).op(&records.FeatureLevelRecord{Name: "eligible.leader.replicas.version", FeatureLevel: 1})
+	m.op(offline, fence(1, 0, 1)).op(forget).op(fence(1, 0, -1))
+	require.True(t, checked(t, m).Accepted())
+
+	var text strings.Builder
+	require.NoError(t, checked(t, m.op(change(1, 1))).WriteText(&text))
+	require.Equal(t, 2, strings.Count(text.String(), "broker 1 stopped uncleanly, or lost a directory"), text.String())
+}
