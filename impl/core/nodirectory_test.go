@@ -8,7 +8,8 @@ import (
 
 // requestsOf returns each kind of request from or about a replica, for a leader in epoch 1 with a committed log.
 func requestsOf(v Voter, end Offset) (all [][]Input) {
-	for _, kind := range []InputKind{InputRemoveVoter, InputUpdateVoter, InputUpgradeKRaftVersion, InputTransferLeadership} {
+	changes := []InputKind{InputRemoveVoter, InputUpdateVoter, InputUpgradeKRaftVersion, InputTransferLeadership}
+	for _, kind := range changes {
 		all = append(all, []Input{{Kind: kind, Client: 7, Voter: v, VoterSet: []Voter{v}, Peer: v.Key.ID, Epoch: 1}})
 	}
 	request := func(m Message) Input {

@@ -24,7 +24,8 @@ type unreachedVoter struct {
 // voterAttempts returns the voters that the probe has reached at those addresses, and those that it has not.
 func voterAttempts(all []Response, leader *Response) (reached []int32, unreached []unreachedVoter) {
 	for _, v := range leader.quorum.CurrentVoters {
-		i := slices.IndexFunc(all, func(r Response) bool { return r.broker == nil && r.Address == leader.voters[v.ReplicaID] })
+		address := leader.voters[v.ReplicaID]
+		i := slices.IndexFunc(all, func(r Response) bool { return r.broker == nil && r.Address == address })
 		switch {
 		case i < 0:
 		case all[i].answered:
@@ -54,8 +55,9 @@ func (c *checker) voterAddresses() {
 			c.unknown(detail+", from this machine", "a run of the doctor in the voters' network", id)
 		default:
 			f := c.failsBecause(diagnosis.Unreachable, one(id), detail+", although it runs", v.attempt.evidence())
-			f.Advice = "The next election needs that address. Correct the node's advertised.listeners, or controller.quorum.voters " +
-				"in a static quorum, and restart one node at a time. If the address is right, check the firewall."
+			f.Advice = "The next election needs that address. Correct the node's advertised.listeners, or " +
+				"controller.quorum.voters in a static quorum, and restart one node at a time. " +
+				"If the address is right, check the firewall."
 			if host, port, err := net.SplitHostPort(address); err == nil {
 				f.Fill("HOST", host)
 				f.Fill("PORT", port)

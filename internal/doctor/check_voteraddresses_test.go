@@ -10,7 +10,8 @@ import (
 
 func TestVoterAddresses(t *testing.T) {
 	const now = 100_000
-	answers, refuses, unknownHost := Response{answered: true}, Response{unreached: true, silent: true}, Response{unreached: true}
+	answers, unknownHost := Response{answered: true}, Response{unreached: true}
+	refuses := Response{unreached: true, silent: true}
 	for name, c := range map[string]struct {
 		leader, follower Response // at their addresses in the voter set
 		lastFetch        int64
@@ -31,7 +32,7 @@ func TestVoterAddresses(t *testing.T) {
 			}}
 			c.leader.Address, c.follower.Address = "a:1", "b:1"
 			live := []Response{given, c.leader, c.follower}
-			require.Equal(t, c.want == Holds, isSettled(live, time.Second), "a stopped voter's silence needs time to show")
+			require.Equal(t, c.want == Holds, isSettled(live, time.Second), "a silence needs time to show")
 			k := &checker{
 				report: &Report{}, current: &Property{}, failing: map[int32]bool{}, unsure: map[int32]bool{},
 				cluster: &cluster{asked: true, leader: 1, live: live, nodes: map[int32]*node{}},

@@ -459,7 +459,8 @@ func TestClusterIDIsKnown(t *testing.T) {
 func TestEmptiedLastLeader(t *testing.T) {
 	offline, forget := change(-1), change(noChange)
 	offline.Isr, offline.LastKnownElr, forget.LastKnownElr = []int32{}, []int32{1}, []int32{}
-	m := three().op(change(noChange, 1)).op(&records.FeatureLevelRecord{Name: "eligible.leader.replicas.version", FeatureLevel: 1})
+	m := three().op(change(noChange, 1))
+	m.op(&records.FeatureLevelRecord{Name: "eligible.leader.replicas.version", FeatureLevel: 1})
 	m.op(offline, fence(1, 0, 1)).op(forget).op(fence(1, 0, -1))
 	require.True(t, checked(t, m).Accepted())
 

@@ -29,12 +29,16 @@ func TestMoveWaitsForHeartbeat(t *testing.T) {
 		code  int16
 		after time.Duration
 	}{
-		"heartbeat":    {func(k *cluster) { k.beat(1) }, 0, 0},
-		"silence":      {func(*cluster) {}, kerr.RequestTimedOut.Code, maxHeartbeatWait - time.Second},
-		"failover":     {resign, notController, 0},
-		"next process": {func(k *cluster) { time.Sleep(10 * time.Second); register(k, 2) }, kerr.StaleBrokerEpoch.Code, 0},
+		"heartbeat": {func(k *cluster) { k.beat(1) }, 0, 0},
+		"silence":   {func(*cluster) {}, kerr.RequestTimedOut.Code, maxHeartbeatWait - time.Second},
+		"failover":  {resign, notController, 0},
+		"next process": {func(k *cluster) {
+			time.Sleep(10 * time.Second)
+			register(k, 2)
+		}, kerr.StaleBrokerEpoch.Code, 0},
 		"shutdown": {func(k *cluster) {
-			k.c.Handle(context.Background(), &kmsg.BrokerHeartbeatRequest{BrokerID: 1, BrokerEpoch: k.epochs[1], WantShutdown: true})
+			q := &kmsg.BrokerHeartbeatRequest{BrokerID: 1, BrokerEpoch: k.epochs[1], WantShutdown: true}
+			k.c.Handle(context.Background(), q)
 		}, kerr.RequestTimedOut.Code, maxHeartbeatWait - time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {

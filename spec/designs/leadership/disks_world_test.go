@@ -139,7 +139,9 @@ func (d *diskSpec) addRoutine(m *model.Model[diskState]) {
 		return ok
 	})
 	d.action(m, "Register", func(s *diskState, _ *diskBroker, b int) bool { return d.register(s, b) })
-	d.action(m, "Assign", func(s *diskState, n *diskBroker, b int) bool { return n.Process != down && d.ask(s, b, n.Dir) })
+	d.action(m, "Assign", func(s *diskState, n *diskBroker, b int) bool {
+		return n.Process != down && d.ask(s, b, n.Dir)
+	})
 	d.action(m, "Move", func(s *diskState, n *diskBroker, b int) bool {
 		return n.serves() && n.Record == n.Dir && d.ask(s, b, n.working()&^n.Dir)
 	})

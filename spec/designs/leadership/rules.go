@@ -12,7 +12,7 @@ type Rules struct {
 	LastKnownMayLead func(p *Partition, t *Target) bool
 	// RecallsLast makes the last in-sync replica the last known leader, if the partition lost its leader before the ELR was enabled.
 	RecallsLast bool
-	// ForgetsEmptied makes a replica whose directory is gone stop being the last known leader, unless it is the only one.
+	// ForgetsEmptied forgets a last known leader whose directory is gone, unless it is the only replica.
 	ForgetsEmptied bool
 
 	// MayJoin reports whether the controller accepts replica b into the ISR, given the incarnation that the leader

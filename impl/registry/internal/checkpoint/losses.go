@@ -124,7 +124,8 @@ func (m *Manager) FindLosses(ctx context.Context) (l Losses, err error) {
 	}
 	for _, n := range notes {
 		if lack := v.Lacks(n.Journal, n.Offset, n.Epoch); counts(lack) {
-			l.Notes, l.Err = append(l.Notes, n), cmp.Or(l.Err, fmt.Errorf("an instance has noted its position: %w", lack))
+			l.Notes = append(l.Notes, n)
+			l.Err = cmp.Or(l.Err, fmt.Errorf("an instance has noted its position: %w", lack))
 		}
 	}
 	return l, ctx.Err()

@@ -54,12 +54,12 @@ func (k *Kafka) safest(ctx context.Context, t newTopic) (newTopic, error) {
 	if err != nil {
 		return t, err
 	}
-	// choices are in the order of preference.
-	var choices []newTopic
+	minISR := usual.Configs["min.insync.replicas"]
+	var choices []newTopic // in the order of preference
 	for n := max(safeReplicas, usual.ReplicationFactor); n > 1; n-- {
 		c := t
 		c.replicas = n
-		if current := usual.Configs["min.insync.replicas"]; n >= safeReplicas && cmp.Or(current.MaybeValue(), "1") == "1" {
+		if n >= safeReplicas && cmp.Or(minISR.MaybeValue(), "1") == "1" {
 			choices = append(choices, c.with("min.insync.replicas", "2"))
 		}
 		choices = append(choices, c)

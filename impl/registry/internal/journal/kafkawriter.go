@@ -84,7 +84,8 @@ func (w *kafkaWriter) append(ctx context.Context, value []byte) (int64, error) {
 		}
 	}
 	if errors.Is(err, ErrTooLarge) {
-		return 0, fmt.Errorf("append to topic %s: %w: the limit is %d bytes (max.message.bytes)", w.topic, err, w.largest)
+		return 0, fmt.Errorf("append to topic %s: %w: the limit is %d bytes (max.message.bytes)",
+			w.topic, err, w.largest)
 	}
 	return 0, fmt.Errorf("append to topic %s: %w: %w", w.topic, ErrUnknown, err)
 }

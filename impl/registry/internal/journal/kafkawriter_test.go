@@ -32,7 +32,8 @@ func newFakeKafka(t *testing.T, brokers int) fakeKafka {
 }
 
 func (f fakeKafka) open() (*Kafka, error) {
-	k, err := OpenKafka(f.Context(), KafkaConfig{Brokers: f.ListenAddrs(), Topic: "t", Checkpoints: "c", Replication: -1})
+	cfg := KafkaConfig{Brokers: f.ListenAddrs(), Topic: "t", Checkpoints: "c", Replication: -1}
+	k, err := OpenKafka(f.Context(), cfg)
 	if err == nil {
 		f.Cleanup(func() { k.Close() })
 	}
@@ -133,7 +134,8 @@ func TestLargeRecordAffectsNoOther(t *testing.T) {
 func TestWriteAfterARefusedProducerID(t *testing.T) {
 	f, k := openFake(t)
 	f.ControlKey(kmsg.InitProducerID.Int16(), func(q kmsg.Request) (kmsg.Response, error, bool) {
-		return &kmsg.InitProducerIDResponse{Version: q.GetVersion(), ErrorCode: kerr.ClusterAuthorizationFailed.Code}, nil, true
+		code := kerr.ClusterAuthorizationFailed.Code
+		return &kmsg.InitProducerIDResponse{Version: q.GetVersion(), ErrorCode: code}, nil, true
 	})
 	_, err := k.Append(t.Context(), []byte("refused"))
 	require.ErrorIs(t, err, kerr.ClusterAuthorizationFailed)
