@@ -10,11 +10,10 @@ import (
 	"strings"
 )
 
-// reviewed is the digest of the code that neither the proof nor the search by rounds reads: how logs, snapshots and sets
-// are stored, and how guards are observed. Both rely on what it does, and tests can only sample that. So whoever changes
-// that code first checks that the contracts in internal/proof/meaning/contracts.go still hold, for all values, and that
-// the view in spec/internal/rounds/view.go still hides epochs and writers.
-const reviewed = "45b626f76b0a0b48"
+// reviewed is the digest of the code that the proof does not read: how logs, snapshots and sets are stored, and how
+// guards are observed. It relies on what that code does, and tests can only sample that. So whoever changes it first
+// checks that the contracts in internal/proof/meaning/contracts.go still hold, for all values.
+const reviewed = "dde3a394a9e60482"
 
 // reviewedOfProcesses is the digest of the further code that the proof of spec/composed takes on trust: the storage of
 // records, and the loops over them. Whoever changes it first checks internal/proof/meaning/processcontracts.go.

@@ -205,7 +205,7 @@ var Bugs = []planted.Fault{
 			"if m.Records.End() > 0 && m.Offset >= r.LogStart && m.Offset < r.Log.End() {\nr.Log.TruncateTo(m.Offset)\nc.takeVoters(r, Truncated)\n}\n"),
 	}},
 	{Name: "nebula-3415", Subject: "election", Edits: []planted.Edit{
-		after("kraft/election.go", "\tc.elect(r, Election{Epoch: c.nextEpoch(r), Voted: r.ID})\n", "r.Election.Voted, r.Stored.Voted = Nobody, Nobody\n"),
+		after("kraft/election.go", "\tc.elect(r, Election{Epoch: r.Election.Epoch + 1, Voted: r.ID})\n", "r.Election.Voted, r.Stored.Voted = Nobody, Nobody\n"),
 	}},
 	{Name: "camunda-62835", Subject: "election", Edits: []planted.Edit{
 		after("kraft/commit.go", "\tcounted := c.Rules.Counts(c, r)\n", "counted = All(MaxReplicas)\n"),
