@@ -44,6 +44,7 @@ func TestImpureHandlers(t *testing.T) {
 		"late":    func(n int) int { return n + 1 + n/30*random.IntN(2) },
 	} {
 		m, actors := newCounters()
+		m.Assume("random in model_test.TestImpureHandlers", leftToRepeats)
 		actors.Action("Count", func(n *int, _ *model.Outbox[int]) bool { *n = step(*n); return *n < 40 })
 		m.Invariant("Small", func(s *counters) bool { return s.Nodes[0] < 40 })
 		_, err := m.Check(checker.Options{Workers: 1, SkipValidation: true})

@@ -25,6 +25,7 @@ type (
 // newOffices returns nodes that count to a limit.
 func newOffices(limit int, net model.Network[mail]) (*model.Model[postOffice], *offices) {
 	m := model.New("offices", postOffice{Net: net})
+	m.Assume("order of map[int]bool{…} in model_test.firstKey", leftToRepeats)
 	a := model.NewActors(m, func(s *postOffice) []int { return s.Nodes[:] }, func(s *postOffice) *model.Network[mail] { return &s.Net })
 	a.Action("Count", func(n *int, _ *mailbox) bool { *n++; return *n > 0 && *n <= limit })
 	m.Invariant("Limited", func(s *postOffice) bool { return max(s.Nodes[0], s.Nodes[1], s.Nodes[2]) <= limit })
@@ -39,6 +40,9 @@ func once(a *offices, kind string) {
 		return *n == -1
 	})
 }
+
+// leftToRepeats lets a test reach the repeats, on which a binary relies away from its source.
+const leftToRepeats = "the repeats must notice it"
 
 func firstKey() (key int) {
 	for key = range map[int]bool{0: true, 1: true} {

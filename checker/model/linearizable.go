@@ -20,6 +20,7 @@ import (
 // the zero output and each of pending. If pending is empty, it is also tried with outputs that are made of small numbers
 // and of the values in the history. A counterexample says if it may rest on that choice.
 func Linearizable[S any, I, O comparable](m *Model[S], name string, history func(s *S) *History[I, O], object porcupine.Model, pending ...O) {
+	m.definition().Declare(history, object.Partition, object.Init, object.Step, object.Equal)
 	d, codec := m.definition(), codecOf[History[I, O]]()
 	c := &linearizer{d: d, object: object, output: reflect.TypeFor[O](), known: map[string]bool{}}
 	for _, output := range pending {

@@ -21,23 +21,27 @@ type Rule[S any] machine.Rule
 
 // Action adds an action without an argument.
 func (m *Model[S]) Action(name string, step func(s *S) bool) *Rule[S] {
+	m.definition().Declare(step)
 	return Action(m, name, []machine.None{{}}, func(s *S, _ machine.None) bool { return step(s) })
 }
 
 // Action adds an action that may be taken with any of the given arguments.
 func Action[S, P any](m *Model[S], name string, args []P, step func(s *S, arg P) bool) *Rule[S] {
+	m.definition().Declare(step)
 	return (*Rule[S])(machine.AddRule(m.definition(), name, machine.Arguments[S, P]{List: args, Actor: actorOf(reflect.TypeFor[P]())}, step))
 }
 
 // Choice adds an action that may be taken with any of the arguments that choose returns for a state, in any order.
 // Workers call choose concurrently, so it must not reuse a buffer.
 func Choice[S, P any](m *Model[S], name string, choose func(s *S) []P, step func(s *S, arg P) bool) *Rule[S] {
+	m.definition().Declare(choose, step)
 	return (*Rule[S])(machine.AddRule(m.definition(), name, machine.Arguments[S, P]{Choose: choose, Actor: actorOf(reflect.TypeFor[P]())}, step))
 }
 
 // When adds a named precondition: a func(*S) bool, or one that also takes the argument. The commands
 // why and explore report it when it disables the action, and -drop-guard removes it.
 func (r *Rule[S]) When(name string, guard any) *Rule[S] {
+	(*machine.Rule)(r).Owner().Declare(guard)
 	(*machine.Rule)(r).AddGuard(name, guard)
 	return r
 }
@@ -45,53 +49,63 @@ func (r *Rule[S]) When(name string, guard any) *Rule[S] {
 // Ensures claims that holds is true of every step of the action. It is a func(before, after *S) bool, or one that
 // also takes the argument.
 func (r *Rule[S]) Ensures(name string, holds any) *Rule[S] {
+	(*machine.Rule)(r).Owner().Declare(holds)
 	(*machine.Rule)(r).AddStepProperty(name, contract.Always, holds)
 	return r
 }
 
 // Reaches claims that goal is true of some step of the action. It has the same type as for [Rule.Ensures].
 func (r *Rule[S]) Reaches(name string, goal any) *Rule[S] {
+	(*machine.Rule)(r).Owner().Declare(goal)
 	(*machine.Rule)(r).AddStepProperty(name, contract.Sometimes, goal)
 	return r
 }
 
 // Invariant claims that holds is true of every reachable state.
 func (m *Model[S]) Invariant(name string, holds func(s *S) bool) {
+	m.definition().Declare(holds)
 	m.definition().AddProperty(machine.Property{Name: name, Doc: "it must hold in every state", State: machine.Predicate(holds)})
 }
 
 // StepInvariant claims that holds is true of every step.
 func (m *Model[S]) StepInvariant(name string, holds func(before, after *S) bool) {
+	m.definition().Declare(holds)
 	m.definition().AddProperty(machine.Property{Name: name, Kind: contract.Always, Doc: "it must hold of every step", Step: machine.Relation(holds)})
 }
 
 // AtEnd claims that holds is true of every state that no action can change. Use it to find deadlocks.
 func (m *Model[S]) AtEnd(name string, holds func(s *S) bool) {
+	m.definition().Declare(holds)
 	m.definition().AddProperty(machine.Property{Name: name, Doc: "it must hold when no action can change the state", State: machine.Predicate(holds), Terminal: true})
 }
 
 // Reachable claims that goal is true of some reachable state.
 func (m *Model[S]) Reachable(name string, goal func(s *S) bool) {
+	m.definition().Declare(goal)
 	m.definition().AddProperty(machine.Property{Name: name, Kind: contract.Sometimes, Doc: "it must hold in some state", State: machine.Predicate(goal)})
 }
 
 // ReachableStep claims that goal is true of some step.
 func (m *Model[S]) ReachableStep(name string, goal func(before, after *S) bool) {
+	m.definition().Declare(goal)
 	m.definition().AddProperty(machine.Property{Name: name, Kind: contract.Sometimes, Doc: "it must hold of some step", Step: machine.Relation(goal)})
 }
 
 // Eventually claims that every fair behaviour reaches goal.
 func (m *Model[S]) Eventually(name string, goal func(s *S) bool) {
+	m.definition().Declare(goal)
 	m.definition().AddLiveness(name, contract.Eventually, nil, machine.Predicate(goal))
 }
 
 // LeadsTo claims that in every fair behaviour, whenever premise holds, goal holds then or later.
 func (m *Model[S]) LeadsTo(name string, premise, goal func(s *S) bool) {
+	m.definition().Declare(premise, goal)
 	m.definition().AddLiveness(name, contract.LeadsTo, machine.Predicate(premise), machine.Predicate(goal))
 }
 
 // Stabilizes claims that in every fair behaviour, goal holds for ever from some state on.
 func (m *Model[S]) Stabilizes(name string, goal func(s *S) bool) {
+	m.definition().Declare(goal)
 	m.definition().AddLiveness(name, contract.EventuallyAlways, nil, machine.Predicate(goal))
 }
 
@@ -102,17 +116,20 @@ func (m *Model[S]) Describe(property, text string) { m.definition().DescribeProp
 // into a step of abstract or a stuttering step. abstract must be fully defined before the call. The claim does not
 // cover the properties of abstract, nor its fairness.
 func Refines[S, A any](m *Model[S], abstract *Model[A], mapping func(s *S) A) {
+	m.definition().Declare(mapping)
 	m.definition().AddRefinement(abstract.definition(), func(to, from machine.State) { *(*A)(to) = mapping((*S)(from)) })
 }
 
 // Bound keeps the model finite: steps to a state outside the bound are not taken, and reports count them.
 // Invariants and step invariants are still checked on such a step.
 func (m *Model[S]) Bound(name string, within func(s *S) bool) {
+	m.definition().Declare(within)
 	m.definition().AddBound(name, machine.Predicate(within))
 }
 
 // View adds a derived variable, which queries and logs can name like a field of the state.
 func (m *Model[S]) View(name string, get func(s *S) any) {
+	m.definition().Declare(get)
 	m.definition().AddView(name, func(s machine.State) any { return get((*S)(s)) })
 }
 

@@ -27,6 +27,7 @@ type Step[N, M any] struct {
 // A monitor sees neither the steps on the whole state, nor the loss of a message, nor one that [Rule.Ignores] discards.
 // A check warns of a step on the whole state that changes a monitored node or sends for it.
 func Monitor[S, N, M, T any](a *Actors[S, N, M], field func(s *S) *T, observe func(record *T, step Step[N, M])) {
+	a.m.definition().Declare(field, observe)
 	a.monitors = append(a.monitors, func(s *S, step Step[N, M]) { observe(field(s), step) })
 	a.group.AddMonitor(func(s machine.State) any { return field((*S)(s)) }, func(s machine.State, o *machine.Observed) {
 		step := Step[N, M]{Action: o.Action, Actor: Actor(o.Actor), Before: *(*N)(o.Before), After: *(*N)(o.After), Received: (*Envelope[M])(o.Received)}

@@ -369,6 +369,7 @@ func buildProtocol[S any](p *randomProtocol, initial S, fields func(*S) ([]store
 		return int(e.To) < p.n && n.update(func(n *peer) bool { return p.handle(n, e, send) })
 	}
 	m, all := model.New("protocol", initial), model.Range[model.Actor](p.n)
+	m.Assume(plantedLoop, leftToRepeats)
 	var meet *model.Rule[S]
 	if p.asActors {
 		a := model.NewActors(m, nodes, net)

@@ -102,6 +102,7 @@ func (p *randomProtocol) watches(a model.Actor) bool { return p.monitored>>min(a
 
 func buildRoles(p *randomProtocol, net model.Network[note]) *model.Model[roleSociety] {
 	m := model.New("roles", roleSociety{Watch: p.initial.watch, Net: net, Rest: make([]mappedPeer, p.n-1), Owner: model.Nobody})
+	m.Assume(plantedLoop, leftToRepeats)
 	addRole(p, m, "Rest", func(s *roleSociety) []mappedPeer { return s.Rest })
 	addRole(p, m, "First", func(s *roleSociety) []storedPeer { return s.First[:] })
 	peers := func(s *roleSociety) *[mostPeers]peer {
@@ -154,6 +155,8 @@ func (p *randomProtocol) strikes(h int, inHandler bool, self, other model.Actor)
 	}
 	return false
 }
+
+const plantedLoop = "order of map[bool]bool{…} in model_test.randomProtocol.strikes"
 
 var plantedModels = flag.Int("planted", faults, "the number of random models with a fault that TestPlantedFaults checks")
 

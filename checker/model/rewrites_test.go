@@ -135,6 +135,7 @@ func (a *randomAuction) pick(n *bidder) {
 func (a *randomAuction) model() *model.Model[auction] {
 	first := auction{Nodes: [2]bidder{{Winner: model.Nobody}, {Winner: model.Nobody}}, Net: model.Network[int8]{FIFO: a.fifo}}
 	m := model.New("auction", first)
+	m.Assume("order of n.GoBids in model_test.randomAuction.pick", leftToRepeats)
 	nodes, moves, receives := a.addSteps(m)
 	if !a.earlyReturn {
 		moves.When("MayMove", func(s *auction, i bidderMove) bool { return a.mayMove(&s.Nodes[i.Actor], i.Arg) })

@@ -46,7 +46,7 @@ func TestNoFalsePass(t *testing.T) {
 			m.Bound("small", func(s *mixed) bool { return s.N < 5 })
 			m.Invariant("Small", func(s *mixed) bool { return s.N < 5 })
 		},
-		"action Pick": func(m *model.Model[mixed]) {
+		refusedLoop: func(m *model.Model[mixed]) {
 			m.Action("Pick", func(s *mixed) bool {
 				for key := range s.Table {
 					s.Marks[key] = true

@@ -10,6 +10,7 @@
 // nodes and messages, cache.go builds successors from them, effects.go calls the handlers, monitors.go the monitors, and
 // verdicts.go caches bounds and properties, for which assemble.go builds states.
 //
+// Before any search, source.go refuses the functions in which Go itself chooses, as in the order of a map.
 // During a search, orderfilter.go repeats the calls that had a loop, and journal.go records each distinct call. audit.go then
 // tests the assumptions behind a pass, findings.go reports what it rests on, and advice.go what made it slow. Where a construct
 // has two readings, as in refusals.go and fairness.go, the model has to choose one or gets a [Warning].

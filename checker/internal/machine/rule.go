@@ -115,6 +115,9 @@ func namesOf(rules []*Rule, is func(*Rule) bool) string {
 	return strings.Join(names, ", ")
 }
 
+// Owner returns the definition that has the action.
+func (r *Rule) Owner() *Definition { return r.owner }
+
 // AddGuard adds a named precondition.
 func (r *Rule) AddGuard(name string, guard any) {
 	r.owner.mustBeOpen(name)

@@ -105,6 +105,9 @@ func newDriver[S any](t testing.TB, m *model.Model[S], setup func(*Run[S]), o Op
 func driverOf(t testing.TB, d *machine.Definition, o Options) *driver {
 	t.Helper()
 	v := &driver{t: t, d: d, worker: d.NewWorker(), options: o, timeout: cmp.Or(o.Timeout, 30*time.Second), random: rand.New(rand.NewPCG(1, 1))}
+	for _, assumption := range d.SourceAssumptions() {
+		t.Logf("assumes: %s", assumption)
+	}
 	actions := len(d.Rules())
 	v.coverage = coverage{actions: make([]bool, actions), moves: map[string]int{}, choices: map[choice]*outcomes{}, history: map[string]path{}}
 	v.chosen, v.modelSteps = make([]bool, actions), map[string][]step{}

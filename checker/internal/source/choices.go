@@ -1,0 +1,149 @@
+package source
+
+// This file recognizes the places at which Go makes a choice, and names them.
+
+import (
+	"fmt"
+	"go/ast"
+	"go/types"
+	"slices"
+	"strings"
+)
+
+// Finding is a place at which Go makes a choice that may matter.
+type Finding struct {
+	// Name is unique in its package. It has no line, so that it survives edits.
+	Name string
+	// Problem begins with the file and the line. Remedy is a clause that says how to remove it.
+	Problem, Remedy string
+}
+
+// chances are the beginnings of the names in the standard library whose results vary.
+var chances = []string{
+	"math/rand.", "math/rand/v2.", "crypto/rand.", "uuid.New", "hash/maphash.MakeSeed",
+	"time.Now", "time.Since", "time.Until", "(*sync.Map).Range",
+	"(reflect.Value).MapKeys", "(reflect.Value).MapRange", "(reflect.Value).Seq",
+}
+
+// encoders write the entries of a map in any order.
+var encoders = []string{"(*encoding/gob.Encoder).Encode", "encoding/json/v2.Marshal"}
+
+// mapLoops are the functions of package maps that show the order.
+var mapLoops = []string{"maps.Keys", "maps.Values", "maps.All", "maps.DeleteFunc", "maps.EqualFunc"}
+
+func hasPrefixIn(name string, list []string) bool {
+	return slices.ContainsFunc(list, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
+}
+
+func isOfRand(o types.Object) bool { return strings.HasPrefix(packageOf(o), "math/rand") }
+
+// choiceAt returns what Go chooses at a node, or "". isLoop is set if the form of the code may show that it is harmless.
+func (p *program) choiceAt(n ast.Node) (subject string, isLoop bool) {
+	if r, ok := n.(*ast.RangeStmt); ok && mayBe[*types.Map](p.under(r.X)) {
+		return "order of " + types.ExprString(r.X), true
+	}
+	name, ok := n.(*ast.Ident)
+	if !ok || p.Uses[name] == nil || is[*types.TypeName](p.Uses[name]) {
+		return "", false
+	}
+	o, e := p.Uses[name], p.whole(name)
+	full, call := fullName(o), p.callOf(e)
+	holdsMap := func(e ast.Expr) bool {
+		return slices.ContainsFunc(p.parts(p.under(e)), func(t types.Type) bool {
+			return mayBe[*types.Map](t) || types.IsInterface(t)
+		})
+	}
+	switch {
+	case slices.Contains(mapLoops, full) && call != nil:
+		return "order of " + types.ExprString(call.Args[0]), true
+	case isOfRand(o) && strings.HasPrefix(o.Name(), "New"): // A generator with its own seed repeats.
+	case slices.Contains(mapLoops, full), hasPrefixIn(full, chances),
+		hasPrefixIn(full, encoders) && (call == nil || slices.ContainsFunc(call.Args, holdsMap)):
+		return types.ExprString(e), false
+	}
+	return "", false
+}
+
+// judge adds a finding if Go makes a choice at a node that may matter.
+func (s *search) judge(n ast.Node) {
+	subject, isLoop := s.choiceAt(n)
+	if subject == "" {
+		return
+	}
+	if !isLoop {
+		s.addChance(n, subject, "uses "+subject+", whose result varies")
+		return
+	}
+	var why string
+	if r, ok := n.(*ast.RangeStmt); ok {
+		why = s.judgeRange(r, r.X, r.Key, r.Value)
+	} else {
+		why = s.judgeCall(s.callOf(s.whole(n.(*ast.Ident))))
+	}
+	if why != "" {
+		s.findings = append(s.findings, Finding{
+			Name:    s.nameOf(n, subject),
+			Problem: s.place(n) + " loops over a Go map, and the result may depend on the order: " + why,
+			Remedy: "offer the entries with model.Choice if your program may take any, " +
+				"or else loop over slices.Sorted(maps.Keys(m)) or a model.Map",
+		})
+	}
+}
+
+// noteGenerator notes a variable from before the search if it holds a generator of random numbers.
+func (s *search) noteGenerator(name *ast.Ident) {
+	isGenerator := func(t types.Type) bool { return isOfRand(typeName(t)) }
+	if v := s.variable(name); v != nil && s.isNew(v) && slices.ContainsFunc(s.parts(v.Type()), isGenerator) {
+		s.generators = append(s.generators, name)
+	}
+}
+
+// judgeGenerators refuses those variables. Even with a seed, each call draws other numbers from one.
+func (s *search) judgeGenerators() {
+	for i := 0; i < len(s.generators) && s.draws; i++ {
+		name := s.generators[i]
+		s.addChance(name, name.Name, "uses "+name.Name+", whose random numbers differ from call to call")
+	}
+}
+
+func (s *search) addChance(n ast.Node, subject, problem string) {
+	s.findings = append(s.findings, Finding{
+		Name:    s.nameOf(n, subject),
+		Problem: s.place(n) + " " + problem,
+		Remedy:  "make that value an argument of the step, or keep it in the state",
+	})
+}
+
+// nameOf returns a name such as "order of s.Votes in main.winner". Later choices with the same name are numbered, so
+// that an assumption covers only one.
+func (p *program) nameOf(choice ast.Node, subject string) string {
+	own, earlier := p.title(p.declaration(choice)), 0
+	for _, f := range p.fileAt(choice).pkg.files {
+		for n := range ast.Preorder(f.File) {
+			if n.Pos() >= choice.Pos() {
+				break
+			}
+			if other, _ := p.choiceAt(n); other == subject && p.title(p.declaration(n)) == own {
+				earlier++
+			}
+		}
+	}
+	name := subject + " in " + p.fileAt(choice).Name.Name + "." + own
+	if earlier > 0 {
+		name += fmt.Sprint(" #", earlier+1)
+	}
+	return name
+}
+
+func (p *program) title(declaration ast.Node) string {
+	switch d := declaration.(type) {
+	case *ast.FuncDecl:
+		if d.Recv != nil {
+			return typeName(p.TypeOf(d.Recv.List[0].Type)).Name() + "." + d.Name.Name
+		}
+		return d.Name.Name
+	case *ast.ValueSpec:
+		return d.Names[0].Name
+	}
+	return ""
+}
