@@ -17,13 +17,14 @@ const reviewed = "dde3a394a9e60482"
 
 // reviewedOfProcesses is the digest of the further code that the proof of spec/composed takes on trust: the storage of
 // records, and the loops over them. Whoever changes it first checks internal/proof/meaning/processcontracts.go.
-const reviewedOfProcesses = "922e44246d5cd2fe"
+const reviewedOfProcesses = "6aeee0c94c3748d7"
 
 // The files of each digest.
 var (
 	reviewedFiles            = []string{"kraft/values/*.go", "kraft/runner/trial.go"}
 	reviewedFilesOfProcesses = []string{
-		"bootstrap/values/*.go", "clusterid/values/*.go", "composed/values/*.go", "bootstrap/loops.go", "clusterid/loops.go", "composed/loops.go",
+		"internal/values/*.go", "bootstrap/values/*.go", "clusterid/values/*.go", "composed/values/*.go",
+		"bootstrap/loops.go", "clusterid/loops.go", "composed/loops.go",
 	}
 )
 

@@ -31,6 +31,7 @@ type schedule struct {
 	model  *composedsystem.Model
 	random *rand.Rand
 	rates  []rate
+	events []event
 	// impatience is the chance that a timer fires although there is a leader.
 	impatience float64
 	// promptness is the weight of a controller's steps. If it is low, the leader changes between them.
@@ -61,7 +62,7 @@ func newSchedule(c *cluster, m *composedsystem.Model, r *rand.Rand) *schedule {
 func (s *schedule) chance(p float64) bool { return s.random.Float64() < p }
 
 func (s *schedule) run() {
-	for turn := 0; turn < turns && s.violated == 0; turn++ {
+	for turn := 0; turn < turns && !s.Violated.Any(); turn++ {
 		if s.chance(pauseRate) {
 			s.paused = s.random.IntN(2 * s.model.Size())
 		}
@@ -70,7 +71,7 @@ func (s *schedule) run() {
 			continue
 		}
 		process := s.random.IntN(s.model.Size())
-		s.try(event{process: process, budget: s.budgetFor(&s.processes[process])})
+		s.try(event{process: process, budget: s.budgetFor(s.Processes[process])})
 	}
 }
 
@@ -85,25 +86,26 @@ func (s *schedule) budgetFor(p *composed.Process) contract.Budget {
 	return 0
 }
 
-func (s *schedule) deliver(cause int) { s.try(event{process: s.receiver(s.sent[cause]), cause: cause}) }
+func (s *schedule) deliver(cause int) { s.try(event{process: s.receiver(s.Sent[cause]), cause: cause}) }
 
 // try completes an event with one of the offered steps, takes it, and passes its message on.
 func (s *schedule) try(e event) {
-	if e.process == s.paused || s.violated != 0 {
+	if e.process == s.paused || s.Violated.Any() {
 		return
 	}
 	list := s.offered(&e)
-	i := s.choose(list, &s.processes[e.process])
+	i := s.choose(list, s.Processes[e.process])
 	if i < 0 {
 		return
 	}
 	e.id, e.instance, e.variant = len(s.events)+1, list[i].Instance, variantOf(list, i)
-	s.take(e, &list[i])
-	switch m := s.sent[e.id]; {
+	s.events = append(s.events, e)
+	s.take(&e, &list[i])
+	switch m := s.Sent[e.id]; {
 	case m == nil:
 	case !s.chance(lateRate):
 		s.deliver(e.id)
-	case !s.sys.Route(&m.Msg).Immediate:
+	case !s.sys.Route(m).Immediate:
 		s.late = append(s.late, e.id)
 	}
 }
@@ -157,7 +159,7 @@ func (s *schedule) weight(offer *step, p *composed.Process) float64 {
 func (s *schedule) timerWeight() float64 {
 	var latest, led kraft.Epoch
 	for i := range s.model.Size() {
-		p := &s.processes[i]
+		p := s.Processes[i]
 		latest = max(latest, p.Election.Epoch)
 		if p.Role == kraft.Leader && i != s.paused {
 			led = max(led, p.Election.Epoch)

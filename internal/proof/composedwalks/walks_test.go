@@ -21,6 +21,16 @@ func TestWalksFindTheFaultsOfAReplicaWithoutID(t *testing.T) {
 	}
 }
 
+func TestWholeWalksAreTold(t *testing.T) {
+	for number := range uint64(12) {
+		walk, err := take(module.WalkOptions{Seed: 1, Number: number, Describe: true})
+		require.NoError(t, err)
+		for _, step := range walk.Behaviour[1:] {
+			require.NotEmpty(t, step.Sentence, step.Step)
+		}
+	}
+}
+
 func TestManyWalksRaiseNoAlarm(t *testing.T) {
 	testlevel.Require(t, testlevel.Release)
 	r, err := gate.RunWalks(Module(), module.Variant{}, simulate.Options{Seed: 2, Behaviours: 100_000})

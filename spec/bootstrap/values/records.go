@@ -2,7 +2,11 @@
 // Checkpoints depend on its encodings.
 package values
 
-import "errors"
+import (
+	"errors"
+
+	"github.com/quorate/quorate/spec/internal/values"
+)
 
 // Content identifies a set of bootstrap records by its source. In the log, a set is two records: the
 // metadata.version and the rest.
@@ -66,3 +70,30 @@ func NewRecord(k Kind, epoch uint8, c Content) Record {
 func (r Record) Kind() Kind       { return Kind(r & 0xf) }
 func (r Record) Epoch() uint8     { return uint8(r >> 4 & 0xf) }
 func (r Record) Content() Content { return Content(r >> 8) }
+
+// MaxLog is the most records that a log has.
+const MaxLog = 22
+
+// Log holds the records of a controller, from offset 0 and without gaps. Entries after the end are zero.
+type Log [MaxLog]Record
+
+// End returns the offset of the next record.
+func (l *Log) End() uint8 { return values.LogEnd(l[:]) }
+
+// At returns the record at an offset, or zero from the end on.
+func (l *Log) At(offset uint8) Record { return l[offset] }
+
+// Last returns the last record, or zero if there is none.
+func (l *Log) Last() Record { return values.LastOfLog(l[:]) }
+
+// Records returns the records from one offset to before another.
+func (l *Log) Records(from, to uint8) []Record { return values.PartOfLog(l[:], from, to) }
+
+// Append adds a record at the end.
+func (l *Log) Append(r Record) { l[l.End()] = r }
+
+// TruncateTo removes the records from an offset on.
+func (l *Log) TruncateTo(end uint8) { clear(l[end:]) }
+
+// CommonPrefix returns the offset up to which two logs hold the same records.
+func CommonPrefix(a, b *Log) uint8 { return values.PrefixOfLogs(a[:], b[:]) }

@@ -9,6 +9,7 @@ import (
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/module"
 	"github.com/quorate/quorate/checker/report"
+	"github.com/quorate/quorate/internal/walks"
 	"github.com/quorate/quorate/spec/kraft"
 	"github.com/quorate/quorate/spec/kraft/catalogue"
 	"github.com/quorate/quorate/spec/kraft/system"
@@ -48,7 +49,7 @@ func answer(walk *module.Walk, sys *system.System, events []event, o module.Walk
 	if !o.Describe {
 		return
 	}
-	matching = shorten(sys, matching, func(fewer []event) []event {
+	matching = walks.Shorten(matching, func(fewer []event) []event {
 		still, _ := match(sys, fewer, o.Question) // an error is no match
 		return still
 	})
@@ -59,7 +60,7 @@ func answer(walk *module.Walk, sys *system.System, events []event, o module.Walk
 // later events, so it repeats that until the result matches by itself.
 func match(sys *system.System, events []event, q *ask.Question) (taken []event, err error) {
 	for {
-		if panicked := guarded(func() { taken, err = matchOnce(sys, events, q) }); panicked != nil {
+		if panicked := walks.Guarded(func() { taken, err = matchOnce(sys, events, q) }); panicked != nil {
 			return nil, panicked
 		}
 		if taken == nil || len(taken) == len(events) {
@@ -79,7 +80,7 @@ func matchOnce(sys *system.System, events []event, q *ask.Question) ([]event, er
 	taken := []event{}
 	for i := 0; i < len(events) && err == nil && m.Possible() && !m.Found(); i++ {
 		e, history := &events[i], c.monitor.Ghost
-		if !c.apply(e) {
+		if !c.Apply(e) {
 			continue
 		}
 		taken = append(taken, *e)
@@ -116,11 +117,7 @@ type network struct {
 }
 
 func newNetwork(events []event) *network {
-	n := &network{lastHandling: map[int]int{}, inFlight: map[int]*kraft.Msg{}}
-	for _, e := range events {
-		n.lastHandling[e.cause] = e.id
-	}
-	return n
+	return &network{lastHandling: walks.LastHandlings(events), inFlight: map[int]*kraft.Msg{}}
 }
 
 // after returns the messages after an event that a cluster has just applied. A nil network has none.
@@ -131,7 +128,7 @@ func (n *network) after(c *cluster, e *event) (messages []*kraft.Msg) {
 	if n.lastHandling[e.cause] == e.id {
 		delete(n.inFlight, e.cause)
 	}
-	if sent := c.sent[e.id]; sent != nil {
+	if sent := c.Sent[e.id]; sent != nil {
 		maps.DeleteFunc(n.inFlight, func(id int, m *kraft.Msg) bool {
 			return m.Src == sent.Src && m.Dst == sent.Dst && n.lastHandling[id] < e.id
 		})
