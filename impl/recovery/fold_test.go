@@ -1,5 +1,10 @@
 package recovery
 
+// A scan of a log folds adjacent batches into one entry of up to foldBytes, so that its memory does not grow with their
+// number. These tests check the saving, and that folding changes no result.
+//
+// They write logs from scripts, which the function write in fixture_test.go reads. The constants below name their words.
+
 import (
 	"fmt"
 	"math/rand/v2"
@@ -16,6 +21,20 @@ import (
 	"github.com/quorate/quorate/impl/node"
 )
 
+const (
+	firstEpoch      = " e1"               // a leader begins epoch 1
+	formatted       = firstEpoch + " v20" // and writes metadata.version 20
+	noOp            = " n"                // a batch with one record that changes nothing
+	newSegment      = " |"
+	commitAll       = " !"
+	takeSnapshot    = " s"
+	snapshotAndTrim = " S" // a snapshot, at which the log then starts
+)
+
+func newEpoch(epoch int) string { return fmt.Sprint(" e", epoch) }
+
+func newTopic(name string) string { return " +" + name }
+
 // withFoldBytes calls f with another limit of an entry. 0 lists each batch.
 func withFoldBytes[T any](limit int32, f func() T) T {
 	defer func(former int32) { foldBytes = former }(foldBytes)
@@ -23,12 +42,18 @@ func withFoldBytes[T any](limit int32, f func() T) T {
 	return f()
 }
 
-func noOps(count int) string { return strings.Repeat(" n", count) }
+func noOps(count int) string { return strings.Repeat(noOp, count) }
 
 func TestEntriesDoNotFollowTheNumberOfBatches(t *testing.T) {
 	const batches = 20_000
-	common := "e1 v20" + noOps(batches/2) + " s" + noOps(batches/2)
-	d := cluster(t, common+" +a"+noOps(batches), "e1 v20 n n |"+strings.TrimPrefix(common, "e1 v20 n n"), common+" +b"+noOps(batches))
+	// All three logs begin with the same records. n1 and n3 then diverge, and n2 has those records in two segments.
+	rest := noOps(batches/2-2) + takeSnapshot + noOps(batches/2)
+	common := formatted + noOps(2) + rest
+	d := cluster(t,
+		common+newTopic("a")+noOps(batches),
+		formatted+noOps(2)+newSegment+rest,
+		common+newTopic("b")+noOps(batches),
+	)
 	// A part that a repair has cut off is one more copy.
 	segment := path.Join("n1", metadata.LogDir, segmentName(0))
 	content, err := fs.ReadFile(d, segment)
@@ -63,7 +88,7 @@ func TestMemoryDoesNotFollowTheNumberOfBatches(t *testing.T) {
 	const batches = 100_000
 	measure := func(count, batchBytes int) (backup, recovery int64) {
 		dir, out := t.TempDir(), t.TempDir() // files in memory would count too
-		write(t, fs.OS{}, dir, 1, "e1")
+		write(t, fs.OS{}, dir, 1, firstEpoch)
 		l, _, err := log.Open(fs.OS{}, path.Join(dir, metadata.LogDir), log.Config{})
 		require.NoError(t, err)
 		for range count {
@@ -87,7 +112,7 @@ func TestMemoryDoesNotFollowTheNumberOfBatches(t *testing.T) {
 }
 
 func TestScanReadsABatchAboveItsBuffer(t *testing.T) {
-	d := cluster(t, "e1 n")
+	d := cluster(t, firstEpoch+noOp)
 	l, _, err := log.Open(d, path.Join("n1", metadata.LogDir), log.Config{})
 	require.NoError(t, err)
 	for _, size := range []int{2 * scanBytes, 1, 3 * scanBytes} {
@@ -101,7 +126,7 @@ func TestScanReadsABatchAboveItsBuffer(t *testing.T) {
 }
 
 func TestDamagedNodeServesBatchesOfAFoldedEntry(t *testing.T) {
-	d := cluster(t, "e1"+noOps(2000))
+	d := cluster(t, firstEpoch+noOps(2000))
 	serve := func() []byte {
 		r, err := readReplica(d, "n1", log.Config{})
 		require.NoError(t, err)
@@ -122,29 +147,29 @@ func drawScripts(r *rand.Rand) (scripts []string) {
 			switch r.IntN(30) {
 			case 0:
 				epoch++
-				words = append(words, fmt.Sprint("e", epoch))
+				words = append(words, newEpoch(epoch))
 			case 1, 2:
 				topics++
-				words = append(words, fmt.Sprint("+t", topics))
+				words = append(words, newTopic(fmt.Sprint("t", topics)))
 			case 3:
-				words = append(words, "|")
+				words = append(words, newSegment)
 			default:
-				words = append(words, "n")
+				words = append(words, noOp)
 			}
 		}
 		return words
 	}
 	common := draw(80)
 	for range 3 {
-		script := "e1 v20"
+		script := formatted
 		own := append([]string(nil), common[:20+r.IntN(61)]...)
 		if r.IntN(2) == 0 {
 			own = append(own, draw(r.IntN(40))...)
 		}
 		for _, word := range own {
-			script += " " + word
-			if mark := r.IntN(70); mark < 3 && word != "|" {
-				script += []string{" !", " ! s", " ! S"}[mark]
+			script += word
+			if mark := r.IntN(70); mark < 3 && word != newSegment {
+				script += commitAll + []string{"", takeSnapshot, snapshotAndTrim}[mark]
 			}
 		}
 		scripts = append(scripts, script)

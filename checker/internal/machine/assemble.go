@@ -39,9 +39,9 @@ func (f stateField) in(s State) State { return unsafe.Add(s, f.offset) }
 // prepareAssembler finds the fields of the state for a new cache.
 func (c *cache) prepareAssembler() {
 	d := c.w.d
-	a := &assembler{state: d.Decode(stringBytes(d.starts[0])), nodes: make([]*part, len(c.groupOf))}
+	a := &assembler{state: d.Decode(stringBytes(d.starts[0])), nodes: make([]*part, len(c.actors.groupOf))}
 	holdsNodes := map[int]bool{}
-	for actor, g := range c.groupOf {
+	for actor, g := range c.actors.groupOf {
 		node := value.Field(d.value(a.state), g.field).Index(actor - g.First)
 		a.places = append(a.places, node.Addr().UnsafePointer())
 		holdsNodes[g.field] = true
@@ -51,23 +51,23 @@ func (c *cache) prepareAssembler() {
 			a.others, a.fields = append(a.others, field), append(a.fields, f.Index[0])
 		}
 		codec, _ := value.Compile(f.Type)
-		if f.Index[0] == c.networkField {
+		if f.Index[0] == c.actors.networkField {
 			a.network = stateField{f.Offset, codec}
 		} else if !holdsNodes[f.Index[0]] {
 			a.ofFrame = append(a.ofFrame, stateField{f.Offset, codec})
 		}
 	}
-	c.assembler = a
+	c.verdicts.assembler = a
 }
 
 // assemble gives the assembler's state the frame and the nodes of s.
 func (c *cache) assemble(s *parts) {
-	a, d := c.assembler, c.w.d
+	a, d := c.verdicts.assembler, c.w.d
 	if a.frame != s.frame {
 		a.frame = s.frame
 		if !a.frame.decoded.IsValid() {
-			c.encoded = c.join(c.encoded[:0], &parts{frame: s.frame, nodes: s.nodes})
-			c.decode(a.frame, c.encoded, d.typ, d.codec)
+			c.verdicts.encoded = c.join(c.verdicts.encoded[:0], &parts{frame: s.frame, nodes: s.nodes})
+			c.decode(a.frame, c.verdicts.encoded, d.typ, d.codec)
 		}
 		for i, field := range a.others {
 			field.Set(value.Field(a.frame.decoded, a.fields[i]))
@@ -77,7 +77,7 @@ func (c *cache) assemble(s *parts) {
 		if a.nodes[actor] == node {
 			continue
 		}
-		g := c.groupOf[actor]
+		g := c.actors.groupOf[actor]
 		if !node.decoded.IsValid() {
 			c.decode(node, stringBytes(node.plain), g.typ, g.plain)
 		}
@@ -88,7 +88,7 @@ func (c *cache) assemble(s *parts) {
 
 // assembleFor gives a worker a whole state. It is equivalent to decoding the result of join.
 func (c *cache) assembleFor(w *Worker, s *parts) {
-	a := c.assembler
+	a := c.verdicts.assembler
 	c.assemble(s)
 	a.envelopes = a.envelopes[:0]
 	for _, m := range s.messages {
@@ -106,7 +106,7 @@ func (c *cache) assembleFor(w *Worker, s *parts) {
 // decode sets p.decoded to a value of type t.
 func (c *cache) decode(p *part, encoded []byte, t reflect.Type, codec *value.Codec) {
 	v := reflect.New(t)
-	c.assembler.decoder.Decode(encoded, codec, v.UnsafePointer())
+	c.verdicts.assembler.decoder.Decode(encoded, codec, v.UnsafePointer())
 	p.decoded, p.memory = v.Elem(), v.UnsafePointer()
-	c.bytes += int(t.Size()) + 8*len(encoded)
+	c.store.bytes += int(t.Size()) + 8*len(encoded)
 }

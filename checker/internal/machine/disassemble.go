@@ -12,10 +12,10 @@ import (
 // disassemble finds the parts of a successor of the current state. It is equivalent to splitting its encoding, but
 // encodes only the nodes and messages that the step has changed.
 func (c *cache) disassemble(state State, s *parts) {
-	for _, g := range c.groups {
+	for _, g := range c.actors.groups {
 		c.disassembleNodes(unsafe.Add(state, g.offset), g, s)
 	}
-	network := c.assembler.network
+	network := c.verdicts.assembler.network
 	envelopes, n, order := network.codec.Gathered(network.in(state))
 	c.disassembleMessages(envelopes, n, order, s)
 
@@ -25,12 +25,12 @@ func (c *cache) disassemble(state State, s *parts) {
 	if n > 0 && order != impliedOrder(faults) {
 		c.buffer[faultBytes] = 1 + byte(order)
 	}
-	for _, f := range c.assembler.ofFrame {
+	for _, f := range c.verdicts.assembler.ofFrame {
 		c.buffer = c.w.scratch.Append(c.buffer, f.codec, f.in(state))
 	}
 	s.frame = c.current.frame
 	if s.frame.plain != string(c.buffer) {
-		s.frame = c.intern(&c.frames, c.buffer)
+		s.frame = c.intern(&c.store.frames, c.buffer)
 	}
 }
 
@@ -49,7 +49,7 @@ func (c *cache) disassembleNodes(nodes State, g *Group, s *parts) {
 		if !g.plain.IsCopy(node, p.memory) {
 			c.buffer = c.w.scratch.Append(c.buffer[:0], g.plain, node)
 			if p.plain != string(c.buffer) {
-				p = c.intern(&c.nodes[actor], c.buffer)
+				p = c.intern(&c.store.nodes[actor], c.buffer)
 			}
 		}
 		s.nodes[actor] = p
@@ -58,7 +58,7 @@ func (c *cache) disassembleNodes(nodes State, g *Group, s *parts) {
 
 // disassembleMessages sets the parts of the n messages in the array at envelopes.
 func (c *cache) disassembleMessages(envelopes State, n int, order value.Order, s *parts) {
-	codec, known, messages := c.plain.message, c.current.messages, s.messages[:0]
+	codec, known, messages := c.actors.plain.message, c.current.messages, s.messages[:0]
 	if order != c.current.frame.frame.order {
 		known = nil
 	}
@@ -78,7 +78,7 @@ func (c *cache) disassembleMessages(envelopes State, n int, order value.Order, s
 			continue
 		}
 		c.buffer = c.w.scratch.Append(c.buffer[:0], codec, envelope)
-		messages = insert(messages, c.intern(&c.messages, c.buffer), order)
+		messages = insert(messages, c.intern(&c.store.messages, c.buffer), order)
 	}
 	s.messages = messages
 }

@@ -20,7 +20,7 @@ func (a *audit) storedEmptyAsNil() bool {
 	}
 	return scratch.Emptied || a.anyJournal(func(j *journal) bool {
 		c := j.worker.cache
-		return j.worker.scratch.Emptied || c != nil && (c.encoder.Emptied || c.evaluator.scratch.Emptied)
+		return j.worker.scratch.Emptied || c != nil && (c.handlers.encoder.Emptied || c.verdicts.evaluator.scratch.Emptied)
 	})
 }
 

@@ -23,7 +23,7 @@ func (w *Worker) checkOnce(state []byte) (violated, reached contract.PropSet) {
 	if reached.Any() {
 		w.skippedGoals = w.skippedGoals.Or(reached)
 		if w.cache != nil {
-			w.cache.ofProperties.reset()
+			w.cache.verdicts.ofProperties.reset()
 		}
 	}
 	return violated, w.skippedGoals

@@ -49,16 +49,16 @@ func (t *kindTally) note(kind reflect.Value, handled, effective bool) {
 
 // noteMessage records that a message was sent.
 func (c *cache) noteMessage(m *part) {
-	if j := c.w.journal; j != nil && c.Kind != nil {
-		j.kinds.note(c.Kind(c.envelopeOf(m)), false, false)
+	if j := c.w.journal; j != nil && c.actors.Kind != nil {
+		j.kinds.note(c.actors.Kind(c.envelopeOf(m)), false, false)
 	}
 }
 
 // noteDelivery records that a handler has taken a message, with the given effect.
 func (c *cache) noteDelivery(m *part, e *effect) {
-	if j := c.w.journal; j != nil && c.Kind != nil && e.next != nil {
-		changes := e.next != c.current.nodes[m.to] || len(e.sent) > 0 || c.groupOf[m.to].monitor != nil
-		j.kinds.note(c.Kind(c.envelopeOf(m)), true, changes)
+	if j := c.w.journal; j != nil && c.actors.Kind != nil && e.next != nil {
+		changes := e.next != c.current.nodes[m.to] || len(e.sent) > 0 || c.actors.groupOf[m.to].monitor != nil
+		j.kinds.note(c.actors.Kind(c.envelopeOf(m)), true, changes)
 	}
 }
 

@@ -49,8 +49,8 @@ func (c *cache) apply(e *effect, actor, removed int) {
 		// The verdict of the bounds must be cached. A state beyond a bound is never stored or checked later, so the cache
 		// must also know that it violates no invariant.
 		key, messages := c.successorKey(e, removed)
-		bounds := c.ofBounds.find(key, messages)
-		if bounds == nil || bounds.bound > 0 && !c.ofProperties.find(key, messages).isSafe() {
+		bounds := c.verdicts.ofBounds.find(key, messages)
+		if bounds == nil || bounds.bound > 0 && !c.verdicts.ofProperties.find(key, messages).isSafe() {
 			c.applyToParts(e, actor, removed)
 			return
 		}
@@ -62,7 +62,7 @@ func (c *cache) apply(e *effect, actor, removed int) {
 	}
 
 	// Edit a copy of the list. The messages begin at head, after the frame and one node for each actor.
-	head, b := 2*(1+len(c.groupOf)), step.State[:0]
+	head, b := 2*(1+len(c.actors.groupOf)), step.State[:0]
 	if removed < 0 {
 		b = append(b, from.encoded...)
 	} else {

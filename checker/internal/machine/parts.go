@@ -107,8 +107,8 @@ func (c *cache) intern(t *partTable, plain []byte) *part {
 	if p := t.byPlain[string(plain)]; p != nil {
 		return p
 	}
-	c.partsMade++
-	p := &part{number: unnumbered, plain: string(plain), hash: store.HashWords([]uint64{c.partsMade})}
+	c.store.partsMade++
+	p := &part{number: unnumbered, plain: string(plain), hash: store.HashWords([]uint64{c.store.partsMade})}
 	below, found := slices.BinarySearch(t.dictionary, p.plain)
 	p.rank = 2*below + 1 // odd between two entries of the dictionary, and even for an entry
 	if found {
@@ -117,13 +117,13 @@ func (c *cache) intern(t *partTable, plain []byte) *part {
 	}
 	t.prepare(p)
 	t.byPlain[p.plain] = p
-	c.bytes += partBytes + len(plain)
+	c.store.bytes += partBytes + len(plain)
 	return p
 }
 
 func (c *cache) prepareNode(p *part, g *Group) {
 	p.local = make([]*effect, g.locals)
-	c.bytes += 8 * g.locals
+	c.store.bytes += 8 * g.locals
 }
 
 func (c *cache) prepareMessage(p *part) {
@@ -135,18 +135,18 @@ func (c *cache) prepareMessage(p *part) {
 		panic("the sender or receiver of a message is far beyond the number of actors")
 	}
 	p.to, p.link = int(to), binary.BigEndian.Uint64(link[:])
-	if uint(p.to) < uint(len(c.groupOf)) {
-		g := c.groupOf[p.to]
+	if uint(p.to) < uint(len(c.actors.groupOf)) {
+		g := c.actors.groupOf[p.to]
 		p.receiver = g.receiver
 		if g.HasKinds() {
-			p.receiver = g.ReceiverOf(c.Kind(c.envelopeOf(p)))
+			p.receiver = g.ReceiverOf(c.actors.Kind(c.envelopeOf(p)))
 		}
 		if p.receiver == nil && c.w.mayWarn {
 			c.noteUnhandled(p, g)
 		}
 	}
 	c.noteMessage(p)
-	all := c.dictionaries.messages
+	all := c.store.dictionaries.messages
 	p.lastOfLink = uint16(sort.Search(len(all), func(i int) bool { return all[i] > p.plain && !strings.HasPrefix(all[i], p.plain[:n+m]) }))
 }
 
@@ -157,7 +157,7 @@ func (c *cache) prepareFrame(p *part) {
 		f.order = value.Order(p.plain[faultBytes] - 1)
 	}
 	rest := p.plain[frameHead:]
-	for _, codec := range c.plain.others {
+	for _, codec := range c.actors.plain.others {
 		n := len(rest) - len(codec.Skip(stringBytes(rest)))
 		f.others, rest = append(f.others, rest[:n]), rest[n:]
 	}
@@ -218,25 +218,25 @@ func (s *parts) appendTo(b []byte) []byte {
 
 // parse is the inverse of appendTo. It returns the encoding without the zeros that may follow it.
 func (c *cache) parse(state []byte, s *parts) []byte {
-	if c.bytes > c.limit() {
+	if c.store.bytes > c.limit() {
 		c.forget()
 	}
 	var b []byte
-	s.frame, b = c.parsePart(&c.frames, state)
+	s.frame, b = c.parsePart(&c.store.frames, state)
 	for i := range s.nodes {
-		if p := c.nodes[i].known(b); p != nil {
+		if p := c.store.nodes[i].known(b); p != nil {
 			s.nodes[i], b = p, b[2:]
 		} else {
-			s.nodes[i], b = c.parsePart(&c.nodes[i], b)
+			s.nodes[i], b = c.parsePart(&c.store.nodes[i], b)
 		}
 	}
 	messages := s.messages[:0]
 	for len(b) >= 2 && b[0]|b[1] != 0 {
-		m := c.messages.known(b)
+		m := c.store.messages.known(b)
 		if m != nil {
 			b = b[2:]
 		} else {
-			m, b = c.parsePart(&c.messages, b)
+			m, b = c.parsePart(&c.store.messages, b)
 		}
 		messages = append(messages, m)
 	}
@@ -271,7 +271,7 @@ func (c *cache) join(b []byte, s *parts) []byte {
 	f := s.frame.frame
 	b = append(b, f.others[0]...)
 	for i, others := range f.others[1:] {
-		if g := c.layout[i]; g != nil {
+		if g := c.actors.layout[i]; g != nil {
 			b = append(b, g.length...)
 			for _, p := range s.nodes[g.First:][:g.Count] {
 				b = append(b, p.plain...)
@@ -292,13 +292,13 @@ func (c *cache) join(b []byte, s *parts) []byte {
 // split is the inverse of join. It is faster for the parts that are also in the current state.
 func (c *cache) split(b []byte, s *parts) {
 	c.buffer = append(c.buffer[:0], make([]byte, frameHead)...)
-	for i, codec := range c.plain.others {
+	for i, codec := range c.actors.plain.others {
 		rest := codec.Skip(b)
 		c.buffer, b = append(c.buffer, b[:len(b)-len(rest)]...), rest
-		if i == len(c.plain.others)-1 {
+		if i == len(c.actors.plain.others)-1 {
 			break
 		}
-		if g := c.layout[i]; g != nil {
+		if g := c.actors.layout[i]; g != nil {
 			b = c.splitNodes(b, g, s)
 		} else {
 			b = c.splitNetwork(b, s)
@@ -306,7 +306,7 @@ func (c *cache) split(b []byte, s *parts) {
 	}
 	s.frame = c.current.frame
 	if s.frame == nil || s.frame.plain != string(c.buffer) {
-		s.frame = c.intern(&c.frames, c.buffer)
+		s.frame = c.intern(&c.store.frames, c.buffer)
 	}
 }
 
@@ -326,7 +326,7 @@ func (c *cache) splitNodes(b []byte, g *Group, s *parts) []byte {
 	for i := g.First; i < g.First+g.Count; i++ {
 		p := c.current.nodes[i]
 		if !startsWith(b, p) {
-			p = c.intern(&c.nodes[i], b[:len(b)-len(g.plain.Skip(b))])
+			p = c.intern(&c.store.nodes[i], b[:len(b)-len(g.plain.Skip(b))])
 		}
 		s.nodes[i], b = p, b[len(p.plain):]
 	}
@@ -350,7 +350,7 @@ func (c *cache) splitNetwork(b []byte, s *parts) []byte {
 		var p *part
 		if len(known) > 0 && startsWith(b, known[0]) {
 			p, known = known[0], known[1:]
-		} else if p = c.intern(&c.messages, b[:len(b)-len(c.plain.message.Skip(b))]); len(known) > 1 && known[1] == p {
+		} else if p = c.intern(&c.store.messages, b[:len(b)-len(c.actors.plain.message.Skip(b))]); len(known) > 1 && known[1] == p {
 			known = known[2:]
 		}
 		s.messages, b = append(s.messages, p), b[len(p.plain):]

@@ -53,11 +53,11 @@ func (d *Definition) learnParts(drop droppedGuard) (*partDictionaries, int, erro
 	}
 	// The walks end when the second half of them has met nothing new.
 	for walks, needed := 0, SampleSteps/4+1; walks < min(needed, mostWalks); walks++ {
-		if before := c.partsMade; s.walk() && c.partsMade > before {
+		if before := c.store.partsMade; s.walk() && c.store.partsMade > before {
 			needed = max(needed, 2*walks)
 		}
 	}
-	learned := &partDictionaries{plainOf(c.frames), plainOf(c.nodes...), plainOf(c.messages)}
+	learned := &partDictionaries{plainOf(c.store.frames), plainOf(c.store.nodes...), plainOf(c.store.messages)}
 
 	s.worker = d.newProbe(drop)
 	s.worker.cache, s.sizes = newCache(s.worker, learned, new(atomic.Int64)), []int{0}
@@ -98,7 +98,7 @@ func (s *partSample) walk() (ok bool) {
 	var chosen []byte
 	for depth := at.depth; depth < min(at.depth+length, 2*SampleSteps); depth++ {
 		s.sizes = append(s.sizes, len(state))
-		before, steps := w.cache.partsMade, 0
+		before, steps := w.cache.store.partsMade, 0
 		w.Next(stringBytes(state), func(step *Step) {
 			if step.Bound > 0 || string(step.State) == state {
 				return
@@ -107,9 +107,9 @@ func (s *partSample) walk() (ok bool) {
 			if s.random.IntN(steps) == 0 {
 				chosen = append(chosen[:0], step.State...)
 			}
-			if w.cache.partsMade > before {
+			if w.cache.store.partsMade > before {
 				s.starts = append(s.starts, waypoint{string(w.cache.join(nil, &w.cache.next)), depth + 1})
-				before = w.cache.partsMade
+				before = w.cache.store.partsMade
 			}
 		})
 		if steps == 0 {

@@ -140,6 +140,6 @@ func (a *audit) seesNetwork() bool {
 	}
 	return a.anyJournal(func(j *journal) bool {
 		c := j.worker.cache
-		return j.bypassedCache || j.worker.checksSteps || max(c.ofBounds.reads, c.ofProperties.reads) > readsNothing
+		return j.bypassedCache || j.worker.checksSteps || max(c.verdicts.ofBounds.reads, c.verdicts.ofProperties.reads) > readsNothing
 	})
 }

@@ -69,7 +69,7 @@ func (c *cache) canonical(state []byte) []byte {
 	c.signatures = append(c.signatures[:0], s.frame.signatures...)
 	for actor, p := range s.nodes {
 		if p.signatures == nil {
-			c.sign(p, c.groupOf[actor].permuted, c.w.permuter.Find(actorType, actor))
+			c.sign(p, c.actors.groupOf[actor].permuted, c.w.permuter.Find(actorType, actor))
 		}
 		addTo(c.signatures, p.signatures)
 	}
@@ -82,7 +82,7 @@ func (c *cache) canonical(state []byte) []byte {
 	}
 	for _, p := range s.messages {
 		if p.signatures == nil {
-			c.sign(p, c.permuted.message, -1)
+			c.sign(p, c.actors.permuted.message, -1)
 			for i := range p.signatures {
 				p.signatures[i] >>= 64 - messageBits
 			}
@@ -101,18 +101,18 @@ func addTo(sums, terms []uint64) {
 // sign sets the signatures of a part. owner is the symmetric value whose node it is, or -1.
 func (c *cache) sign(p *part, codec *value.Codec, owner int) {
 	p.signatures = c.w.permuter.Signatures(stringBytes(p.plain), codec, owner)
-	c.bytes += 8 * len(p.signatures)
+	c.store.bytes += 8 * len(p.signatures)
 }
 
 func (c *cache) signFrame(p *part) {
-	for i, codec := range c.permuted.others {
+	for i, codec := range c.actors.permuted.others {
 		signatures := c.w.permuter.Signatures(stringBytes(p.frame.others[i]), codec, -1)
 		if p.signatures != nil {
 			addTo(signatures, p.signatures)
 		}
 		p.signatures = signatures
 	}
-	c.bytes += 8 * len(p.signatures)
+	c.store.bytes += 8 * len(p.signatures)
 }
 
 // image is an entry of a cache of permuted parts: under the permutation with this key, original becomes renamed.
@@ -125,7 +125,7 @@ type image struct {
 // imageOf returns the entry for a part under the current permutation, and reports whether it is filled in.
 func (c *cache) imageOf(p *part) (*image, bool) {
 	key := c.w.permuter.Key()
-	e := &c.images[(p.hash+key*store.Spread>>32)&uint64(len(c.images)-1)]
+	e := &c.store.images[(p.hash+key*store.Spread>>32)&uint64(len(c.store.images)-1)]
 	if e.original == p && e.permutation == key {
 		return e, true
 	}
@@ -136,37 +136,37 @@ func (c *cache) imageOf(p *part) (*image, bool) {
 // appendImage appends the current state under the current permutation.
 func (c *cache) appendImage(b []byte) []byte {
 	const imageBytes, mostImages = 32, 1 << 17
-	if wanted := min(int(c.partsMade)*c.w.d.permutations*4, mostImages, c.limit()/4/imageBytes); len(c.images) <= wanted/2 {
-		c.images = make([]image, max(1, 2*len(c.images)))
-		c.bytes += imageBytes * len(c.images) / 2
+	if wanted := min(int(c.store.partsMade)*c.w.d.permutations*4, mostImages, c.limit()/4/imageBytes); len(c.store.images) <= wanted/2 {
+		c.store.images = make([]image, max(1, 2*len(c.store.images)))
+		c.store.bytes += imageBytes * len(c.store.images) / 2
 	}
 	p, s, next := c.w.permuter, &c.current, &c.next
 	e, known := c.imageOf(s.frame)
 	if !known {
 		c.buffer = append(c.buffer[:0], s.frame.plain[:frameHead]...)
-		for i, codec := range c.permuted.others {
+		for i, codec := range c.actors.permuted.others {
 			c.buffer, _ = p.Append(c.buffer, stringBytes(s.frame.frame.others[i]), codec)
 		}
-		e.renamed = c.intern(&c.frames, c.buffer)
+		e.renamed = c.intern(&c.store.frames, c.buffer)
 	}
 	next.frame, next.messages = e.renamed, next.messages[:0]
 	for actor, node := range s.nodes {
 		e, known = c.imageOf(node)
 		if !known {
-			c.buffer, _ = p.Append(c.buffer[:0], stringBytes(node.plain), c.groupOf[actor].permuted)
+			c.buffer, _ = p.Append(c.buffer[:0], stringBytes(node.plain), c.actors.groupOf[actor].permuted)
 			e.actor = p.Moves(actorType, actor)
 			if uint(e.actor) >= uint(len(s.nodes)) {
 				panic("a symmetric Actor has no node")
 			}
-			e.renamed = c.intern(&c.nodes[e.actor], c.buffer)
+			e.renamed = c.intern(&c.store.nodes[e.actor], c.buffer)
 		}
 		next.nodes[e.actor] = e.renamed
 	}
 	for _, m := range s.messages {
 		e, known = c.imageOf(m)
 		if !known {
-			c.buffer, _ = p.Append(c.buffer[:0], stringBytes(m.plain), c.permuted.message)
-			e.renamed = c.intern(&c.messages, c.buffer)
+			c.buffer, _ = p.Append(c.buffer[:0], stringBytes(m.plain), c.actors.permuted.message)
+			e.renamed = c.intern(&c.store.messages, c.buffer)
 		}
 		next.messages = insert(next.messages, e.renamed, s.frame.frame.order)
 	}

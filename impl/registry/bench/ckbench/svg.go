@@ -1,127 +1,165 @@
 package main
 
+// This file draws the results as plots with logarithmic axes.
+
 import (
 	"fmt"
 	"html"
 	"math"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
-	"time"
 )
 
-// line is one line of a plot with logarithmic axes.
+type point struct{ x, y float64 }
+
+// isDrawable reports whether a logarithmic axis has a place for the point.
+func (p point) isDrawable() bool { return p.x > 0 && p.y > 0 }
+
 type line struct {
 	name   string
-	points [][2]float64
+	points []point
+}
+
+type plot struct {
+	title, xName, yName string
+	lines               []line
+}
+
+// The point of one result in each kind of line.
+func checkpointTime(r result) point { return point{float64(r.Rows), r.Total.Seconds()} }
+func startByReplay(r result) point  { return point{float64(r.shape().records()), r.Without.Seconds()} }
+func startByImage(r result) point   { return point{float64(r.shape().records()), r.With.Seconds()} }
+func idleWrites(r result) point     { return point{float64(r.Rows), ms(r.WriteIdle.P99)} }
+func busyWrites(r result) point     { return point{float64(r.Rows), ms(r.WriteDuring.P99)} }
+func imageSize(r result) point      { return point{float64(r.Rows), mb(r.Stored)} }
+
+// linesOf returns a line for each series of adjacent results with one payload and factor. Their names begin with prefix.
+func linesOf(all []result, prefix string, pointOf func(result) point) (lines []line) {
+	for _, r := range all {
+		name := fmt.Sprintf("%s%d B, ×%d", prefix, r.Payload, r.Factor)
+		if len(lines) == 0 || lines[len(lines)-1].name != name {
+			lines = append(lines, line{name: name})
+		}
+		last := &lines[len(lines)-1]
+		last.points = append(last.points, pointOf(r))
+	}
+	return lines
 }
 
 // plots writes the pictures.
 func plots(dir string, all []result) error {
-	byShape := func(x func(result) float64, y func(result) float64) (lines []line) {
-		for _, r := range all {
-			name := fmt.Sprintf("%d B, ×%d", r.Payload, r.Factor)
-			if n := len(lines); n == 0 || lines[n-1].name != name {
-				lines = append(lines, line{name: name})
-			}
-			l := &lines[len(lines)-1]
-			l.points = append(l.points, [2]float64{x(r), y(r)})
-		}
-		return lines
-	}
-	rows := func(r result) float64 { return float64(r.Rows) }
-	seconds := func(f func(result) time.Duration) func(result) float64 {
-		return func(r result) float64 { return f(r).Seconds() }
-	}
-	var starts []line
-	for _, l := range byShape(func(r result) float64 { return float64(r.shape().records()) }, seconds(func(r result) time.Duration { return r.Without })) {
-		l.name = "replay, " + l.name
-		starts = append(starts, l)
-	}
-	for _, l := range byShape(func(r result) float64 { return float64(r.shape().records()) }, seconds(func(r result) time.Duration { return r.With })) {
-		l.name = "image, " + l.name
-		starts = append(starts, l)
-	}
-	var writes []line
-	for _, l := range byShape(rows, func(r result) float64 { return ms(r.WriteIdle.P99) }) {
-		l.name = "without, " + l.name
-		writes = append(writes, l)
-	}
-	for _, l := range byShape(rows, func(r result) float64 { return ms(r.WriteDuring.P99) }) {
-		l.name = "during, " + l.name
-		writes = append(writes, l)
-	}
-	for name, p := range map[string]struct {
-		title, x, y string
-		lines       []line
-	}{
-		"checkpoint": {"Time of a checkpoint", "rows", "seconds", byShape(rows, seconds(func(r result) time.Duration { return r.Total }))},
+	starts := slices.Concat(linesOf(all, "replay, ", startByReplay), linesOf(all, "image, ", startByImage))
+	writes := slices.Concat(linesOf(all, "without, ", idleWrites), linesOf(all, "during, ", busyWrites))
+	for name, p := range map[string]plot{
+		"checkpoint": {"Time of a checkpoint", "rows", "seconds", linesOf(all, "", checkpointTime)},
 		"start":      {"Time of a start, with and without a checkpoint", "records of the journal", "seconds", starts},
 		"writes":     {"p99 of writes, without and during a checkpoint", "rows", "milliseconds", writes},
-		"bytes":      {"Bytes of an image as it is stored", "rows", "MB", byShape(rows, func(r result) float64 { return mb(r.Stored) })},
+		"bytes":      {"Bytes of an image as it is stored", "rows", "MB", linesOf(all, "", imageSize)},
 	} {
-		if err := os.WriteFile(filepath.Join(dir, name+".svg"), []byte(plot(p.title, p.x, p.y, p.lines)), 0o644); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, name+".svg"), []byte(p.svg()), 0o644); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-var colours = []string{"#1b6ca8", "#d1495b", "#2e8b57", "#8d6a9f", "#1b6ca8", "#d1495b", "#2e8b57", "#8d6a9f"}
+// The size of a picture and its margins, in pixels. The right margin has the legend.
+const (
+	width, height            = 760, 420
+	left, right, top, bottom = 70, 190, 40, 50
+)
 
-// plot draws lines; from the fifth on they are dashed.
-func plot(title, xName, yName string, lines []line) string {
-	const width, height, left, right, top, bottom = 760, 420, 70, 190, 40, 50
-	minX, maxX, minY, maxY := math.Inf(1), math.Inf(-1), math.Inf(1), math.Inf(-1)
+// axis covers the powers of ten from first to last, and is at least one of them long.
+type axis struct{ first, last float64 }
+
+func axisOver(least, most float64) axis {
+	first := math.Floor(math.Log10(least))
+	return axis{first, max(math.Ceil(math.Log10(most)), first+1)}
+}
+
+// share returns the part of the axis that lies below a value.
+func (a axis) share(v float64) float64 { return (math.Log10(v) - a.first) / (a.last - a.first) }
+
+// canvas is a picture that is being drawn.
+type canvas struct {
+	strings.Builder
+	x, y axis
+}
+
+// newCanvas returns one whose axes cover some lines.
+func newCanvas(lines []line) *canvas {
+	least, most := point{math.Inf(1), math.Inf(1)}, point{math.Inf(-1), math.Inf(-1)}
 	for _, l := range lines {
 		for _, p := range l.points {
-			if p[0] > 0 && p[1] > 0 {
-				minX, maxX = min(minX, p[0]), max(maxX, p[0])
-				minY, maxY = min(minY, p[1]), max(maxY, p[1])
+			if p.isDrawable() {
+				least, most = point{min(least.x, p.x), min(least.y, p.y)}, point{max(most.x, p.x), max(most.y, p.y)}
 			}
 		}
 	}
-	x0, x1 := math.Floor(math.Log10(minX)), math.Ceil(math.Log10(maxX))
-	y0, y1 := math.Floor(math.Log10(minY)), math.Ceil(math.Log10(maxY))
-	x1, y1 = max(x1, x0+1), max(y1, y0+1)
-	px := func(v float64) float64 { return left + (math.Log10(v)-x0)/(x1-x0)*(width-left-right) }
-	py := func(v float64) float64 { return height - bottom - (math.Log10(v)-y0)/(y1-y0)*(height-top-bottom) }
-	var b strings.Builder
-	fmt.Fprintf(&b, `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %d %d" font-family="sans-serif" font-size="12">`+"\n", width, height)
-	fmt.Fprintf(&b, `<rect width="100%%" height="100%%" fill="white"/><text x="%d" y="22" font-size="15">%s</text>`+"\n", left, html.EscapeString(title))
-	for e := x0; e <= x1; e++ {
-		x := px(math.Pow(10, e))
-		fmt.Fprintf(&b, `<path d="M%.1f %d V%d" stroke="#ddd"/><text x="%.1f" y="%d" text-anchor="middle">%s</text>`+"\n", x, top, height-bottom, x, height-bottom+18, power(e))
+	return &canvas{x: axisOver(least.x, most.x), y: axisOver(least.y, most.y)}
+}
+
+func (c *canvas) printf(format string, args ...any) { fmt.Fprintf(c, format, args...) }
+
+func (c *canvas) column(v float64) float64 { return left + c.x.share(v)*(width-left-right) }
+
+func (c *canvas) row(v float64) float64 { return height - bottom - c.y.share(v)*(height-top-bottom) }
+
+func (p plot) svg() string {
+	c := newCanvas(p.lines)
+	c.printf(`<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %d %d" `, width, height)
+	c.printf(`font-family="sans-serif" font-size="12">` + "\n")
+	c.printf(`<rect width="100%%" height="100%%" fill="white"/>`)
+	c.printf(`<text x="%d" y="22" font-size="15">%s</text>`+"\n", left, html.EscapeString(p.title))
+	c.drawAxes(p.xName, p.yName)
+	for i, l := range p.lines {
+		c.drawLine(i, l)
 	}
-	for e := y0; e <= y1; e++ {
-		y := py(math.Pow(10, e))
-		fmt.Fprintf(&b, `<path d="M%d %.1f H%d" stroke="#ddd"/><text x="%d" y="%.1f" text-anchor="end">%s</text>`+"\n", left, y, width-right, left-6, y+4, power(e))
+	c.printf("</svg>\n")
+	return c.String()
+}
+
+// drawAxes draws a labelled line at each power of ten.
+func (c *canvas) drawAxes(xName, yName string) {
+	for e := c.x.first; e <= c.x.last; e++ {
+		x := c.column(math.Pow(10, e))
+		c.printf(`<path d="M%.1f %d V%d" stroke="#ddd"/>`, x, top, height-bottom)
+		c.printf(`<text x="%.1f" y="%d" text-anchor="middle">%s</text>`+"\n", x, height-bottom+18, power(e))
 	}
-	fmt.Fprintf(&b, `<text x="%d" y="%d" text-anchor="middle">%s</text>`+"\n", (left+width-right)/2, height-10, html.EscapeString(xName))
-	fmt.Fprintf(&b, `<text transform="translate(16 %d) rotate(-90)" text-anchor="middle">%s</text>`+"\n", (top+height-bottom)/2, html.EscapeString(yName))
-	for i, l := range lines {
-		colour, dash := colours[i%len(colours)], ""
-		if i >= 4 {
-			dash = ` stroke-dasharray="5 4"`
+	for e := c.y.first; e <= c.y.last; e++ {
+		y := c.row(math.Pow(10, e))
+		c.printf(`<path d="M%d %.1f H%d" stroke="#ddd"/>`, left, y, width-right)
+		c.printf(`<text x="%d" y="%.1f" text-anchor="end">%s</text>`+"\n", left-6, y+4, power(e))
+	}
+	const centred = ` text-anchor="middle">%s</text>` + "\n"
+	c.printf(`<text x="%d" y="%d"`+centred, (left+width-right)/2, height-10, html.EscapeString(xName))
+	c.printf(`<text transform="translate(16 %d) rotate(-90)"`+centred, (top+height-bottom)/2, html.EscapeString(yName))
+}
+
+var colours = []string{"#1b6ca8", "#d1495b", "#2e8b57", "#8d6a9f"}
+
+// drawLine draws line i with its points, and its entry in the legend. Once the colours repeat, lines are dashed.
+func (c *canvas) drawLine(i int, l line) {
+	colour := colours[i%len(colours)]
+	stroke := fmt.Sprintf(`stroke="%s" stroke-width="2"`, colour)
+	if i >= len(colours) {
+		stroke += ` stroke-dasharray="5 4"`
+	}
+	var path []string
+	verb := "M" // moves to the first point
+	for _, p := range l.points {
+		if p.isDrawable() {
+			x, y := c.column(p.x), c.row(p.y)
+			c.printf(`<circle cx="%.1f" cy="%.1f" r="3" fill="%s"/>`, x, y, colour)
+			path, verb = append(path, fmt.Sprintf("%s%.1f %.1f", verb, x, y)), "L"
 		}
-		var path strings.Builder
-		for _, p := range l.points {
-			if p[0] <= 0 || p[1] <= 0 {
-				continue
-			}
-			verb := "L"
-			if path.Len() == 0 {
-				verb = "M"
-			}
-			fmt.Fprintf(&path, "%s%.1f %.1f ", verb, px(p[0]), py(p[1]))
-			fmt.Fprintf(&b, `<circle cx="%.1f" cy="%.1f" r="3" fill="%s"/>`, px(p[0]), py(p[1]), colour)
-		}
-		fmt.Fprintf(&b, `<path d="%s" fill="none" stroke="%s" stroke-width="2"%s/>`+"\n", strings.TrimSpace(path.String()), colour, dash)
-		y := top + 12 + 20*i
-		fmt.Fprintf(&b, `<path d="M%d %d h22" stroke="%s" stroke-width="2"%s/><text x="%d" y="%d">%s</text>`+"\n", width-right+12, y, colour, dash, width-right+40, y+4, html.EscapeString(l.name))
 	}
-	b.WriteString("</svg>\n")
-	return b.String()
+	c.printf(`<path d="%s" fill="none" %s/>`+"\n", strings.Join(path, " "), stroke)
+	y := top + 12 + 20*i
+	c.printf(`<path d="M%d %d h22" %s/>`, width-right+12, y, stroke)
+	c.printf(`<text x="%d" y="%d">%s</text>`+"\n", width-right+40, y+4, html.EscapeString(l.name))
 }
 
 func power(e float64) string {
