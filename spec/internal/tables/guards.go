@@ -37,7 +37,7 @@ func (p *protocol) readRow(d directive) {
 	a := p.actionOf(d.on)
 	switch {
 	case a == nil:
-		p.refuse(d, "//spec:%s belongs in the comment of an action, also if a helper requires the guard", d.verb)
+		p.refuse(d, "//spec:%s belongs in the comment of an action, or below //spec:guards ACTION, also if a helper requires the guard", d.verb)
 	case d.verb == "breaks" && (len(d.words) < 3 || d.text == ""):
 		p.refuse(d, "write //spec:breaks Guard Property model: what happens without the guard")
 	case d.verb != "breaks" && (len(d.words) != 1 || d.text == ""):

@@ -86,7 +86,7 @@ func readProtocol(texts texts) (*protocol, error) {
 			parts = append(parts, d)
 		default:
 			p.refuse(d, "there is no directive %q: use budget, switch, range, timer, says, rule, invariant, always, part, goal, "+
-				"breaks, stalls, spares or unmodelled", d.verb)
+				"guards, breaks, stalls, spares or unmodelled", d.verb)
 		}
 	}
 	p.deriveChoices()

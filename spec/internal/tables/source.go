@@ -165,9 +165,20 @@ type directive struct {
 	*ast.Comment
 	verb, text string
 	words      []string
-	// on is the function whose comment has it, and constant is that of a single constant. Both may be nil.
+	// on is the function whose comment has it, or that a line //spec:guards above it names. constant is that of a single
+	// constant. Both may be nil.
 	on       *ast.FuncDecl
 	constant *ast.ValueSpec
+}
+
+// guarded returns the action that a line "//spec:guards NAME" names. Its comment stands below that action, so that the
+// reasons for the guards do not separate the action's description from its code.
+func (s *source) guarded(line *ast.Comment, name string, owner *ast.FuncDecl) *ast.FuncDecl {
+	action := s.byName["Ctx."+name]
+	if action == nil || owner != nil {
+		s.refuse(line, "write //spec:guards ACTION at the top of a comment of its own, with an empty line after that comment")
+	}
+	return action
 }
 
 func (s *source) directives() (list []directive) {
@@ -190,6 +201,10 @@ func (s *source) directives() (list []directive) {
 				if line, ok := strings.CutPrefix(comment.Text, "//spec:"); ok {
 					head, text, _ := strings.Cut(line, ":")
 					verb, words, _ := strings.Cut(head, " ")
+					if verb == "guards" {
+						owners[group] = s.guarded(comment, strings.TrimSpace(words), owners[group])
+						continue
+					}
 					list = append(list, directive{comment, verb, strings.TrimSpace(text), strings.Fields(words), owners[group], constants[group]})
 				}
 			}

@@ -115,8 +115,8 @@ var Bugs = []planted.Fault{
 	}},
 	{Name: "scylladb-10578", Subject: "election", Edits: []planted.Edit{
 		replace("kraft/election.go", "\t\tm.Read = r.LastRead()\n", "\t\tm.Read = r.LastRead()\nm.HighWatermark = r.HighWatermark\n"),
-		replace("kraft/election.go", "\tout.send(respond(r, m, NoErrorCode))\n\treturn true\n}\n\n// HandleBeginQuorumEpochResponse",
-			"if m.Read > 0 && r.Role == Follower && r.Log.End() > 0 {\nr.HighWatermark = max(r.HighWatermark, min(m.HighWatermark, r.Log.End()))\n}\n\tout.send(respond(r, m, NoErrorCode))\n\treturn true\n}\n\n// HandleBeginQuorumEpochResponse"),
+		replace("kraft/election.go", "\tout.send(respond(r, m, NoErrorCode))\n\treturn true\n}\n\n//spec:guards HandleBeginQuorumEpochRequest",
+			"if m.Read > 0 && r.Role == Follower && r.Log.End() > 0 {\nr.HighWatermark = max(r.HighWatermark, min(m.HighWatermark, r.Log.End()))\n}\n\tout.send(respond(r, m, NoErrorCode))\n\treturn true\n}\n\n//spec:guards HandleBeginQuorumEpochRequest"),
 	}},
 	{Name: "camunda-30354", Subject: "election", Edits: []planted.Edit{
 		replace("kraft/fetch.go", "\t\tr.HighWatermark = hw\n", "\t\tr.HighWatermark = hw\nr.HighWatermark = m.HighWatermark\n"),
