@@ -40,7 +40,7 @@ type contract struct {
 	views      []*view // whose function has not returned
 	kept       []keptCommand
 	// Either is a reason to copy the state of a DiskMachine.
-	hasLed      atomic.Bool // set by the node's logger, without the lock
+	hasLed      atomic.Bool // set by the nodes' loggers, without the lock
 	wasBackedUp bool
 }
 

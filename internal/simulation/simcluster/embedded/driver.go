@@ -60,21 +60,25 @@ func ticks(d time.Duration) core.Ticks { return core.Ticks(d.Milliseconds()) }
 
 // config returns the configuration of a node, without a way to find its cluster.
 func (e *Program) config(n *simcluster.Node, m *machine) replicated.Config {
+	if !m.hasLed.Load() { // the others belong to tools and copies
+		e.latestMachines.Store(n.ID, m)
+	}
 	return replicated.Config{
 		ID: n.ID, Dir: simcluster.DataDir, Addr: n.Addr(), Machine: m.forNode(), SnapshotBytes: e.LogBytes,
-		Logger: slog.New(slog.NewTextHandler(e.c.Output(m.process), &slog.HandlerOptions{ReplaceAttr: m.noteLeader(n.ID)})),
+		Logger: slog.New(slog.NewTextHandler(e.c.Output(m.process), &slog.HandlerOptions{ReplaceAttr: e.noteLeaders})),
 		Tune:   func(cfg *node.Config) { e.tune(cfg, n, m) },
 	}
 }
 
-// noteLeader watches the node's log for its own leadership. Leaders would miss one that begins before Open has returned.
-func (m *machine) noteLeader(id int) func([]string, slog.Attr) slog.Attr {
-	return func(_ []string, a slog.Attr) slog.Attr {
-		if a.Equal(slog.Int("leader", id)) {
-			m.hasLed.Store(true)
+// noteLeaders watches a node's log for leaders. Leaders would miss one that begins before Open has returned. A node that
+// is elected while it closes may be named only in its peers' logs.
+func (e *Program) noteLeaders(_ []string, a slog.Attr) slog.Attr {
+	if a.Key == "leader" && a.Value.Kind() == slog.KindInt64 {
+		if m, ok := e.latestMachines.Load(int(a.Value.Int64())); ok {
+			m.(*machine).hasLed.Store(true)
 		}
-		return a
 	}
+	return a
 }
 
 func (e *Program) tune(cfg *node.Config, n *simcluster.Node, m *machine) {
