@@ -288,3 +288,31 @@ func last(m map[int]int) (n int) { for k := range m { n = k }; return n }
 	assert.Regexp(t, `(?s)holds.*unread source`, run(dir, binary))
 	assert.Contains(t, run(dir, binary, "strict"), `Assume("unread source", reason)`)
 }
+
+// newElection picks the name with most votes, and breaks ties by the name.
+func newElection(votes map[string]int) *model.Model[election] {
+	m := model.New("election", election{Votes: votes})
+	m.Action("Elect", func(s *election) bool {
+		best := ""
+		for name, n := range s.Votes {
+			if best == "" || n > s.Votes[best] || n == s.Votes[best] && name < best {
+				best = name
+			}
+		}
+		s.Winner = best
+		return true
+	})
+	m.Invariant("OneWinner", func(s *election) bool { return s.Winner != "y" })
+	return m
+}
+
+type election struct {
+	Votes  map[string]int
+	Winner string
+}
+
+func TestTieBreakThatBeginsWithoutAKey(t *testing.T) {
+	const assumption = `needs that no key is ""`
+	require.Contains(t, modeltest.Check(t, newElection(map[string]int{"x": 2, "y": 2})).String(), "needs that no key")
+	require.ErrorContains(t, build(newElection(map[string]int{"x": 2}).Strict()), assumption)
+}

@@ -32,7 +32,7 @@ func (d *Definition) checkSource() {
 	found, unread := source.Find(d.declared)
 	var warnings []Warning
 	for _, f := range found {
-		warnings = append(warnings, Warning{Name: f.Name, Finding: f.Problem, Remedy: f.Remedy})
+		warnings = append(warnings, Warning{Name: f.Name, Finding: f.Problem, Remedy: f.Remedy, OnlyIfStrict: f.IsAssumption})
 	}
 	if unread != nil {
 		warnings = append(warnings, Warning{

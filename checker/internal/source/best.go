@@ -11,7 +11,8 @@ package source
 // in some lexicographic order. The result is then the first of all in that order, whenever it was met.
 //
 // Two candidates must not tie, unless they store the same. So the key is a level, or all that is stored is a level.
-// "best == 0 ||" is no level, and is refused: if 0 is a key, the result depends on the order. A flag "!found ||" is one.
+// A flag, as in "!found ||", is a level. "best == 0 ||" is not, and is refused: if 0 is a key, the result depends on the order.
+// The same test for "" or a negative number counts as a flag, since those are seldom keys. That becomes an assumption.
 
 import (
 	"fmt"
@@ -40,6 +41,8 @@ type selection struct {
 	atoms  []atom
 	// outcome has the result of each atom: the sign of candidate minus kept, or 1 for a true filter or an unset flag.
 	outcome [maxAtoms]int
+	// noKey describes the value that stands for no entry yet, if the statement tests for one.
+	noKey string
 }
 
 // row is one evaluation of a selection.
@@ -84,6 +87,9 @@ func (l *loop) takesBest(s *ast.IfStmt) bool {
 	for _, a := range b.atoms {
 		l.read(a.filter, a.candidate)
 		b.readKept(a.kept)
+	}
+	if b.noKey != "" {
+		l.noKeys = append(l.noKeys, b.noKey)
 	}
 	return true
 }
@@ -230,12 +236,32 @@ func (b *selection) test(e ast.Expr) bool {
 	if op, ok := e.(*ast.BinaryExpr); ok && (op.Op == token.LAND || op.Op == token.LOR) {
 		x, y := b.test(op.X), b.test(op.Y)
 		return x && y || op.Op == token.LOR && (x || y)
+	} else if ok && b.testsForNoKey(op) {
+		return b.outcomeOf(atom{kept: e}) != 0
 	} else if ok {
 		if sign, isLevel := b.compare(op.X, op.Y); isLevel {
 			return constant.Compare(constant.MakeInt64(int64(sign)), op.Op, constant.MakeInt64(0))
 		}
 	}
 	return b.outcomeOf(atom{filter: e}) != 0
+}
+
+// testsForNoKey reports whether a comparison is true until a key is kept, provided that no key is "" or negative.
+func (b *selection) testsForNoKey(op *ast.BinaryExpr) bool {
+	i, value := b.storeTo(op.X), b.Types[op.Y].Value
+	if i < 0 || !b.isKey(b.stores[i].source) || value == nil {
+		return false
+	}
+	isInteger := value.Kind() == constant.Int
+	switch {
+	case op.Op == token.EQL && value.ExactString() == `""`:
+		b.noKey = `""`
+	case op.Op == token.EQL && isInteger && constant.Sign(value) < 0, op.Op == token.LSS && isInteger && constant.Sign(value) == 0:
+		b.noKey = "negative"
+	default:
+		return false
+	}
+	return true
 }
 
 // run returns the targets that a statement assigns. It evaluates all conditions, also of the other branches.

@@ -16,6 +16,8 @@ type Finding struct {
 	Name string
 	// Problem begins with the file and the line. Remedy is a clause that says how to remove it.
 	Problem, Remedy string
+	// IsAssumption is set if the choice matters only for unusual keys.
+	IsAssumption bool
 }
 
 // chances are the beginnings of the names in the standard library whose results vary.
@@ -74,18 +76,27 @@ func (s *search) judge(n ast.Node) {
 		s.addChance(n, subject, "uses "+subject+", whose result varies")
 		return
 	}
-	var why string
+	var j judgement
 	if r, ok := n.(*ast.RangeStmt); ok {
-		why = s.judgeRange(r, r.X, r.Key, r.Value)
+		j = s.judgeRange(r, r.X, r.Key, r.Value)
 	} else {
-		why = s.judgeCall(s.callOf(s.whole(n.(*ast.Ident))))
+		j = s.judgeCall(s.callOf(s.whole(n.(*ast.Ident))))
 	}
-	if why != "" {
+	switch {
+	case j.why != "":
 		s.findings = append(s.findings, Finding{
 			Name:    s.nameOf(n, subject),
-			Problem: s.place(n) + " loops over a Go map, and the result may depend on the order: " + why,
+			Problem: s.place(n) + " loops over a Go map, and the result may depend on the order: " + j.why,
 			Remedy: "offer the entries with model.Choice if your program may take any, " +
 				"or else loop over slices.Sorted(maps.Keys(m)) or a model.Map",
+		})
+	case j.noKeys != nil:
+		s.findings = append(s.findings, Finding{
+			Name:    s.nameOf(n, subject),
+			Problem: s.place(n) + " keeps the best entry of a Go map, which needs that no key is " + strings.Join(j.noKeys, " or "),
+			Remedy:  "test a flag, as in !found, to take the first entry",
+
+			IsAssumption: true,
 		})
 	}
 }

@@ -35,6 +35,7 @@ var forms = map[string][]string{
 	"best entry": {
 		"if v $(>|<|>=) y || v $(==|>=|!=) y && $(k|v) $(<|>|<=) $(x|y) { x, y = k, $(v|k) }",
 		"if $(!ok|x == 0|x < 0) || v > s.A[x] || v == s.$(A|B)[x] && k < x { x, ok = k, true }",
+		"if x $(< 0|== -1|== 0|<= 0|!= -1) || v > y || v == y && $(k < x|k != x|v < x) { x, y = $(k|v), v }",
 		"if v > y { x, y = k, v } else if v $(==|>=|<) y && k $(<|==) x { $(x = k|y = v|x = v) }",
 		"if $(s.L[k] > 0|x > 0|s.X > 0) && (v > s.X || v == s.X && k > x) { s.X = v; x = k; $(y = s.L[k]|y++|y = x) }",
 		"if cmp.Or(cmp.Compare(v, y), cmp.Compare($(x, k|k, x|v, y))) $(>|<|!=) 0 { x, y = k, v }",
@@ -100,7 +101,7 @@ func refusals(t *testing.T, bodies []string) (reasons []string) {
 	require.NoError(t, p.load("main").doubt)
 	for n := range ast.Preorder(p.declarations["main.loops"][0]) {
 		if r, ok := n.(*ast.RangeStmt); ok {
-			reasons = append(reasons, p.judgeRange(r, r.X, r.Key, r.Value))
+			reasons = append(reasons, p.judgeRange(r, r.X, r.Key, r.Value).why)
 		}
 	}
 	return reasons

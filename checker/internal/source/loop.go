@@ -34,7 +34,14 @@ type loop struct {
 
 	accesses []access
 	exits    []string
-	why      string // the first reason for a refusal
+	judgement
+}
+
+// judgement is the result for a loop.
+type judgement struct {
+	why string // the first reason for a refusal, or ""
+	// noKeys describes the values that an accepted loop needs not to be keys.
+	noKeys []string
 }
 
 func (l *loop) refuse(at ast.Node, format string, args ...any) {
@@ -43,8 +50,8 @@ func (l *loop) refuse(at ast.Node, format string, args ...any) {
 	}
 }
 
-// judgeRange returns the reason for refusing a loop over the map m, or "".
-func (p *program) judgeRange(r *ast.RangeStmt, m, key, value ast.Expr) string {
+// judgeRange decides on a loop over the map m.
+func (p *program) judgeRange(r *ast.RangeStmt, m, key, value ast.Expr) judgement {
 	unchanged := func(e ast.Expr) *types.Var {
 		if v := p.variable(e); len(p.values[v]) == 1 {
 			return v
@@ -61,7 +68,7 @@ func (p *program) judgeRange(r *ast.RangeStmt, m, key, value ast.Expr) string {
 }
 
 // judgeCall is judgeRange for a function of package maps.
-func (p *program) judgeCall(call *ast.CallExpr) string {
+func (p *program) judgeCall(call *ast.CallExpr) judgement {
 	_, function := p.asCall(call)
 	r, isRanged := p.parent[call].(*ast.RangeStmt)
 	switch {
@@ -77,12 +84,12 @@ func (p *program) judgeCall(call *ast.CallExpr) string {
 	case isRanged:
 		return p.judgeRange(r, call.Args[0], r.Key, r.Value)
 	case p.discardsOrderOf(call):
-		return ""
+		return judgement{}
 	}
-	return "slices.Sorted does not sort it at once, as integers or strings"
+	return judgement{why: "slices.Sorted does not sort it at once, as integers or strings"}
 }
 
-func (l *loop) verdict() string {
+func (l *loop) verdict() judgement {
 	for _, w := range l.accesses {
 		switch {
 		case !w.isWrite:
@@ -103,7 +110,7 @@ func (l *loop) verdict() string {
 	if len(slices.Compact(l.exits)) > 1 {
 		l.refuse(l.code, "it can end in different ways")
 	}
-	return l.why
+	return l.judgement
 }
 
 func (l *loop) isLocal(o types.Object) bool {
