@@ -65,13 +65,7 @@ var (
 // directory of an earlier release, and to its storage.
 func (n *Node) admit(d *directory, from source) (err error) {
 	if !n.machine.OnDisk() {
-		if n.beginning.isEmpty, err = n.machine.IsEmpty(); err != nil {
-			return err
-		}
-		if d.isNew && d.joining && !n.beginning.isEmpty {
-			return errHasData
-		}
-		return nil
+		return n.admitMemory(d)
 	}
 	s := &n.storage
 	*s = storage{noted: noteDue}
@@ -109,6 +103,24 @@ func (n *Node) admit(d *directory, from source) (err error) {
 	return nil
 }
 
+// admitMemory refuses data at a node that has not finished its first join, unless a failed Open has put them there.
+func (n *Node) admitMemory(d *directory) (err error) {
+	n.beginning.isEmpty, err = n.machine.IsEmpty()
+	switch {
+	case err != nil || n.beginning.isEmpty || !d.joining:
+		return err
+	case d.isNew:
+		return errHasData
+	case changedBy(n.replayKey()) != nil:
+		return nil
+	}
+	text, err := fs.ReadFile(fileSystem(&n.cfg), path.Join(n.cfg.Dir, joiningFile))
+	if err == nil && string(text) == neverCaughtUp {
+		return errHasData
+	}
+	return err
+}
+
 // useAt returns the use of a storage with this cluster's data. Without a command, it may be the rest of a Restore.
 func useAt(index int64) storageUse {
 	if index > 0 {
@@ -134,6 +146,9 @@ func (n *Node) admitSurvivor(from source) error {
 		s.use, s.origin = useAt(index), former
 	case index == 0 && s.found.cluster == "" && s.noted != noteFilling:
 		s.use = storageLoaded
+	case ids.ClusterID == "" && index > 0:
+		return fmt.Errorf("%s has lost its ids, so Config.Machine cannot be compared with it: "+
+			"if that is the same node's storage, delete the file %s there", from.dir, noteFile)
 	default:
 		return n.refusal()
 	}
@@ -143,8 +158,8 @@ func (n *Node) admitSurvivor(from source) error {
 	return from.check(index)
 }
 
-// describeSource returns the ids in a restore's source. isUnlabelled is set for a node's directory that cannot be
-// compared with a label: an earlier release has used it last, or it has lost its ids.
+// describeSource returns the ids in a restore's source, which are zero if it has lost them. isUnlabelled is set for a
+// node's directory that an earlier release has used last.
 func (n *Node) describeSource(dir string) (ids metaprops.Properties, isUnlabelled bool, err error) {
 	fsys := fileSystem(&n.cfg)
 	logFiles, err := listDir(fsys, path.Join(dir, metadata.LogDir))
@@ -156,7 +171,7 @@ func (n *Node) describeSource(dir string) (ids metaprops.Properties, isUnlabelle
 	}
 	noted, err := readNote(fsys, dir)
 	isBackup := errors.Is((&node.Config{FS: fsys, Dir: dir}).CheckDisk(), node.ErrBackup)
-	return ids, !isBackup && (!noted.isMarked() || ids.ClusterID == ""), err
+	return ids, !isBackup && !noted.isMarked(), err
 }
 
 // readIDs reads the ids of a directory on which no node starts, so that none repairs their file.

@@ -1,9 +1,11 @@
 package replicated_test
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"io"
+	"net"
 	"path"
 	"testing"
 	"time"
@@ -12,6 +14,7 @@ import (
 
 	"github.com/quorate/quorate/impl/fs"
 	"github.com/quorate/quorate/impl/internal/smallfile"
+	"github.com/quorate/quorate/impl/metaprops"
 	"github.com/quorate/quorate/impl/node"
 	"github.com/quorate/quorate/impl/replicated"
 )
@@ -487,5 +490,51 @@ func TestFounderKeepsOneCopyOfItsState(t *testing.T) {
 		before := d.exports
 		require.NoError(t, c.join(newDatabase()))
 		require.Equal(t, before, d.exports)
+	})
+}
+
+func TestRepeatedJoinKeepsLoadedData(t *testing.T) {
+	onOneNode(t, new(counter), func(c *damageable, _ *replicated.Node) {
+		c.computers[2] = c.world.NewComputer("node2.test")
+		cfg := c.config(2)
+		cfg.Machine = new(counter)
+		cfg.Dial = func(ctx context.Context, network, addr string) (net.Conn, error) {
+			if fs.Exists(c.disk(2), path.Join(dataDir, metaprops.FileName)) {
+				return nil, net.ErrClosed
+			}
+			return c.processes[2].Host.Dial(ctx, network, addr)
+		}
+		_, err := replicated.Open(c.within(5*time.Second), cfg)
+		require.ErrorIs(t, err, context.DeadlineExceeded)
+
+		m := &counter{sum: 999}
+		require.ErrorContains(t, c.join(m), notEmpty)
+		require.EqualValues(t, 999, m.sum)
+	})
+}
+
+func TestUpgradeErasesNoOtherClustersImport(t *testing.T) {
+	others := loadedDatabase("")
+	onFounder(t, others, func(*damageable) {})
+	onFounder(t, newDatabase(), func(c *damageable) {
+		c.close(1)
+		c.leaveAsEarlierRelease(1, 0)
+		require.ErrorContains(t, c.restart(1, others), foreign)
+		require.Zero(t, others.restores)
+	})
+}
+
+func TestSurvivorWithoutItsIDsNeedsTheUsersWord(t *testing.T) {
+	d := newDatabase()
+	onFounder(t, d, func(c *damageable) {
+		c.add(1, 3)
+		c.close(1)
+		for _, name := range []string{metaprops.FileName, metaprops.CopyName} {
+			require.NoError(t, c.disk(1).Remove(path.Join(dataDir, name)))
+		}
+		require.ErrorContains(t, c.restoreInto("/restored", dataDir, d), "delete the file first-state")
+		c.leaveAsEarlierRelease(1, 0)
+		require.NoError(t, c.restoreInto("/restored", dataDir, d))
+		c.requireCurrent(1)
 	})
 }

@@ -31,7 +31,7 @@ func TestSubmitIsBoundedInBytes(t *testing.T) {
 	ctx, m := testContext(t), new(faulty)
 	n := open(t, replicated.Config{Bootstrap: true, Machine: m})
 	_, release := m.hang(t, "Apply")
-	command := zeros(1<<20)
+	command := zeros(1 << 20)
 	var accepted []*replicated.Future
 	for range 100 {
 		if f := n.Submit(ctx, command); !busy(f) {

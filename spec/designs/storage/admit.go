@@ -78,7 +78,7 @@ func (r rules) isOfOriginal(label Label, d Data) bool {
 }
 
 // trustEarlier decides on the storage of a directory without a marked note, as far as 0.13 would. It reads no label,
-// since 0.13 may have restored one into another cluster.
+// since 0.13 may have restored one into another cluster. The caller only declines to replace another cluster's data.
 func trustEarlier(data Data, d Dir) decision {
 	switch {
 	case data.index() > 0, d.Note.Phase == phaseOf(data):

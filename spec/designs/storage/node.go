@@ -193,11 +193,13 @@ func (y system) writeDir(n *Node) {
 
 func (y system) labelEarlier(s *State, n *Node) {
 	n.Next = MarkNote
+	label := n.Storage.Label
+	isOthers := label.Cluster != 0 && label.Cluster != n.Dir.Cluster && !(n.Dir.Cluster == original && label.Origin.IsSet)
 	switch decided := trustEarlier(n.Storage.Data, n.Dir); {
 	case y.upgradeTrustsLabel && n.Storage.Label.Cluster != 0:
 	case decided == resume:
 		n.setLabel(n.Dir.Cluster, phaseOf(n.Storage.Data))
-	case decided == fill:
+	case decided == fill && (!isOthers || n.Storage.Data.isEmpty()):
 		n.setLabel(n.Dir.Cluster, Filling)
 	default:
 		y.refuse(s, n, Restart, Data{})

@@ -122,6 +122,9 @@ func (y system) isCorrectUse(s *State, n *Node, how How, log Data) bool {
 		return true
 	case h.LostLabel:
 		return false
+	case h.ByEarlier && how == Restart && n.Storage.Label.Cluster != 0 && n.Storage.Label.Cluster != id:
+		// 0.13 has restored that label, and must have noted the end of its Restore.
+		return h.By == id && !isCopyFromBeforeUpgrade && (data.index() > 0 || n.Dir.Note.Phase == WithData)
 	case how == Bootstrap && y.upgrades && n.Storage.Label.Phase == Filling: // 0.13 has left it in doubt
 		return false
 	case how == Bootstrap:
