@@ -43,10 +43,13 @@ func (i *Instance) checkLosses(path string) error {
 	if lack != nil && !i.cfg.AcceptNewJournal {
 		return i.strand(path, own, lack)
 	}
+	hasOwnRecords := own.Offset >= 0 && lack == nil // then an earlier start has checked this journal
 	losses, err := i.manager.FindLosses(i.ctx)
 	switch {
 	case err != nil:
 		return err
+	case losses.Unread != nil && i.cfg.Objects != nil && !hasOwnRecords:
+		return fmt.Errorf("read the images, which may have ids that the journal lacks: %w", losses.Unread)
 	case lack == nil && losses.Err == nil:
 		return nil
 	case !i.cfg.AcceptNewJournal:
@@ -62,7 +65,7 @@ func (i *Instance) checkLosses(path string) error {
 }
 
 // formerDatabase describes the database that an earlier start has left. Its offset is -1 if there is none. One that
-// cannot be read, as after a power failure, is set aside.
+// is damaged, as after a power failure, is set aside.
 func (i *Instance) formerDatabase(path string) (checkpoint.Note, error) {
 	none := checkpoint.Note{Offset: -1}
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
@@ -72,8 +75,10 @@ func (i *Instance) formerDatabase(path string) (checkpoint.Note, error) {
 	switch {
 	case i.ctx.Err() != nil:
 		return none, i.ctx.Err()
-	case err != nil:
+	case state.IsDamage(err):
 		return none, setAside(path, err)
+	case err != nil:
+		return none, fmt.Errorf("read %s, which you may move away if it is lost: %w", path, err)
 	}
 	return checkpoint.Note{Journal: e.Journal, Offset: e.Offset, Epoch: e.Epoch, NextID: e.NextID}, nil
 }

@@ -1,6 +1,8 @@
 package registry_test
 
 import (
+	"context"
+	"errors"
 	"os"
 	"path/filepath"
 	"testing"
@@ -12,6 +14,7 @@ import (
 
 	"github.com/quorate/quorate/impl/registry"
 	"github.com/quorate/quorate/impl/registry/internal/checkpoint"
+	"github.com/quorate/quorate/impl/registry/internal/objects"
 	"github.com/quorate/quorate/impl/registry/internal/state"
 )
 
@@ -167,4 +170,34 @@ func TestEmptyInstanceNoticesARecreatedTopic(t *testing.T) {
 	_, err = kadm.NewClient(client).DeleteTopic(w.ctx, "journal")
 	require.NoError(t, err)
 	require.ErrorIs(t, w.refused(w.each(c)), checkpoint.ErrForeign)
+}
+
+// unlisted is a store during an outage.
+type unlisted struct{ objects.Store }
+
+var errOutage = errors.New("the store is down")
+
+func (unlisted) List(context.Context, string) ([]objects.Object, error) { return nil, errOutage }
+
+func TestUnreadStoreIsNotTakenForAnEmptyOne(t *testing.T) {
+	w := newWorld(t, mutation{})
+	duringOutage := func(c *registry.Config) { c.Objects = unlisted{c.Objects} }
+	a := w.start("")
+	a.fill("a", 3)
+	a.stop()
+	a = w.start(a.dir, duringOutage) // its database suits the journal
+	a.stop()
+	a = w.start(a.dir)
+	a.checkpoint()
+	a.stop()
+	w.mem.Recreate("journal-2")
+	w.mem.DropCheckpoints()
+	require.ErrorIs(t, w.refused(duringOutage), errOutage)
+}
+
+func TestDatabaseThatCannotBeOpenedIsNotSetAside(t *testing.T) {
+	path := t.TempDir() // no file can be opened there
+	_, err := state.ExtentOf(t.Context(), path)
+	require.Error(t, err)
+	require.False(t, state.IsDamage(err), "%v", err)
 }

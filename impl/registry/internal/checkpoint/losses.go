@@ -90,6 +90,8 @@ type Losses struct {
 	Notes   []Note
 	// Err describes the first of them, and is nil if there is none.
 	Err error
+	// Unread is set if the images could not be listed, and nothing else shows that the journal is the registry's.
+	Unread error
 }
 
 // FindLosses compares the journal with the stored images, the last listed checkpoints and the notes. Those of other
@@ -101,9 +103,9 @@ func (m *Manager) FindLosses(ctx context.Context) (l Losses, err error) {
 	}
 	notes := notesOf(records)
 	listed, _ := commitsOf(records)
-	commits, err := Manifests(ctx, m.Objects, "images/")
-	if err != nil {
-		slog.Warn("cannot list the images", "err", err)
+	commits, unread := Manifests(ctx, m.Objects, "images/")
+	if unread != nil {
+		slog.Warn("cannot list the images", "err", unread)
 	}
 	for _, c := range listed[max(0, len(listed)-m.Keep):] {
 		if !slices.ContainsFunc(commits, func(o Commit) bool { return o.ID == c.ID }) {
@@ -116,6 +118,9 @@ func (m *Manager) FindLosses(ctx context.Context) (l Losses, err error) {
 	}
 	hasOwn := slices.ContainsFunc(commits, func(c Commit) bool { return c.Journal == v.Journal }) ||
 		slices.ContainsFunc(notes, func(n Note) bool { return n.Journal == v.Journal })
+	if !hasOwn {
+		l.Unread = unread
+	}
 	counts := func(lack error) bool { return errors.Is(lack, ErrLost) || lack != nil && !hasOwn }
 	for _, c := range commits {
 		if lack := v.Lacks(c.Journal, c.Offset, c.Epoch); counts(lack) && !m.isAccepted(ctx, c) {

@@ -4,6 +4,9 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+
+	"modernc.org/sqlite"
+	sqlite3 "modernc.org/sqlite/lib"
 )
 
 // Extent says how much a database holds.
@@ -25,4 +28,19 @@ func ExtentOf(ctx context.Context, path string) (e Extent, err error) {
 	}
 	err = db.QueryRowContext(ctx, `SELECT value FROM counters WHERE name = 'schema'`).Scan(&e.NextID)
 	return e, err
+}
+
+// IsDamage reports whether an error of [ExtentOf] is about the content of the file. Any other may pass, and says nothing
+// about the ids in it.
+func IsDamage(err error) bool {
+	failure, ok := errors.AsType[*sqlite.Error](err)
+	if !ok {
+		return err != nil // a row is missing or has another type
+	}
+	const primary = 0xff // the other bits refine a code
+	switch failure.Code() & primary {
+	case sqlite3.SQLITE_CORRUPT, sqlite3.SQLITE_NOTADB, sqlite3.SQLITE_ERROR:
+		return true
+	}
+	return false
 }
