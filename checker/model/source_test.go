@@ -1,8 +1,11 @@
 package model_test
 
 import (
+	cryptorand "crypto/rand"
 	"fmt"
 	"go/version"
+	"hash/maphash"
+	"io"
 	"maps"
 	"math/rand/v2"
 	"os"
@@ -315,4 +318,49 @@ func TestTieBreakThatBeginsWithoutAKey(t *testing.T) {
 	const assumption = `needs that no key is ""`
 	require.Contains(t, modeltest.Check(t, newElection(map[string]int{"x": 2, "y": 2})).String(), "needs that no key")
 	require.ErrorContains(t, build(newElection(map[string]int{"x": 2}).Strict()), assumption)
+}
+
+// policy is an enumeration, whose later constants do not name their type.
+type policy int
+
+const (
+	_ policy = iota
+	anyPolicy
+)
+
+func (policy) choose(votes map[int]int) int { return anyKey(votes) }
+
+func withChooser(c interface{ choose(map[int]int) int }) *model.Model[tally] {
+	m := newTally()
+	m.Action("Choose", func(s *tally) bool { return c.choose(s.Votes) > 0 })
+	return m
+}
+
+func TestMethodOfAConstant(t *testing.T) {
+	assert.ErrorContains(t, build(withChooser(anyPolicy)), refusedLoop)
+}
+
+// The standard library has made these before the search.
+var (
+	dice      interface{ Int32N(int32) int32 } = rand.New(rand.NewPCG(1, 1))
+	roll                                       = rand.New(rand.NewPCG(1, 1)).Uint32N
+	entropy   io.Reader                        = cryptorand.Reader
+	someNames                                  = maps.Keys(map[string]bool{"x": true, "y": true})
+)
+
+func refusalOf(step func(*tally) bool) error {
+	m := newTally()
+	m.Action("Step", step)
+	return build(m)
+}
+
+func TestChanceInAVariable(t *testing.T) {
+	assert.ErrorContains(t, refusalOf(func(*tally) bool { return dice.Int32N(2) > 0 }), "passes rand.New on")
+	assert.ErrorContains(t, refusalOf(func(*tally) bool { return roll(2) > 0 }), "Uint32N")
+	assert.ErrorContains(t, refusalOf(func(*tally) bool {
+		n, _ := entropy.Read(nil)
+		return n > 0
+	}), "passes cryptorand.Reader on")
+	assert.ErrorContains(t, refusalOf(func(*tally) bool { return slices.Collect(someNames)[0] == "x" }), "passes maps.Keys on")
+	assert.ErrorContains(t, refusalOf(func(*tally) bool { return new(maphash.Hash).Sum64() > 0 }), "Sum64")
 }

@@ -22,7 +22,7 @@ type Finding struct {
 
 // chances are the beginnings of the names in the standard library whose results vary.
 var chances = []string{
-	"math/rand.", "math/rand/v2.", "crypto/rand.", "uuid.New", "hash/maphash.MakeSeed",
+	"math/rand.", "math/rand/v2.", "crypto/rand.", "uuid.New", "hash/maphash.MakeSeed", "(*hash/maphash.Hash).",
 	"time.Now", "time.Since", "time.Until", "(*sync.Map).Range",
 	"(reflect.Value).MapKeys", "(reflect.Value).MapRange", "(reflect.Value).Seq",
 }
@@ -88,7 +88,8 @@ func (s *search) judge(n ast.Node) {
 			Name:    s.nameOf(n, subject),
 			Problem: s.place(n) + " loops over a Go map, and the result may depend on the order: " + j.why,
 			Remedy: "offer the entries with model.Choice if your program may take any, " +
-				"or else loop over slices.Sorted(maps.Keys(m)) or a model.Map",
+				"or else loop over slices.Sorted(maps.Keys(m)) or a model.Map " +
+				"(to keep the best entry, write: if n > most || n == most && key < best { best, most = key, n })",
 		})
 	case j.noKeys != nil:
 		s.findings = append(s.findings, Finding{
@@ -115,6 +116,49 @@ func (s *search) judgeGenerators() {
 		name := s.generators[i]
 		s.addChance(name, name.Name, "uses "+name.Name+", whose random numbers differ from call to call")
 	}
+}
+
+// judgeHandedIn refuses the generators and iterators of the standard library that the code may call without naming
+// them, through an interface or a function value from before the search. The checker reads none of their source.
+func (s *search) judgeHandedIn(inScope map[ast.Node]bool) {
+	for o, names := range s.mentions {
+		isIterator := slices.Contains(mapLoops, fullName(o))
+		if is[*types.TypeName](o) || !isIterator && !isOfRand(o) && packageOf(o) != "crypto/rand" {
+			continue
+		}
+		for _, name := range names {
+			e := s.whole(name)
+			subject := types.ExprString(e)
+			if call := s.callOf(e); call != nil {
+				e = call
+			}
+			if inScope[s.declaration(name)] && !s.seen[ast.Node(name)] && !s.isUsedAtOnce(e) && s.mayCall(e) {
+				s.addChance(name, subject, "passes "+subject+" on, whose results vary, and a step may call it")
+			}
+		}
+	}
+}
+
+// isUsedAtOnce reports whether a value goes into a loop or to the standard library, and so into no model.
+func (p *program) isUsedAtOnce(e ast.Expr) bool {
+	call, isArgument := p.parent[e].(*ast.CallExpr)
+	return is[*ast.RangeStmt](p.parent[e]) || isArgument && slices.Contains([]string{"slices", "maps"}, packageOf(p.named(call.Fun)))
+}
+
+// mayCall reports whether a value fits an unknown function or method that the code calls.
+func (s *search) mayCall(e ast.Expr) bool {
+	if is[*types.Signature](s.under(e)) {
+		return slices.ContainsFunc(s.signatures, func(key string) bool {
+			return key == "" || mayBeEqual(key, s.signatureOf(e))
+		})
+	}
+	for name := range s.names {
+		method, _, _ := types.LookupFieldOrMethod(s.TypeOf(e), true, nil, name)
+		if is[*types.Func](method) && !slices.Contains(formatters, name) {
+			return true
+		}
+	}
+	return false
 }
 
 func (s *search) addChance(n ast.Node, subject, problem string) {

@@ -41,6 +41,9 @@ func (p *program) newGraph() *graph {
 	for o, names := range p.mentions {
 		declarations := p.declarations[fullName(o)]
 		isShared := declarations != nil && p.isSharedVariable(o)
+		if is[*types.Const](o) && declarations != nil { // After iota, a constant has a type that its line does not mention.
+			link(declarations[0], p.declarations[fullName(typeName(o.Type()))])
+		}
 		for i := 0; i < len(names) && declarations != nil; i++ {
 			from := p.declaration(names[i])
 			link(from, declarations)
