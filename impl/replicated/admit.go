@@ -63,9 +63,9 @@ var (
 
 // admit decides whether the node may use its machine. from is the source of an unfinished restore. It writes only to a
 // directory of an earlier release, and to its storage.
-func (n *Node) admit(d *directory, from source) (err error) {
+func (n *Node) admit(cfg *Config, d *directory, from source) (err error) {
 	if !n.machine.OnDisk() {
-		return n.admitMemory(d)
+		return n.admitMemory(cfg, d)
 	}
 	s := &n.storage
 	*s = storage{noted: noteDue}
@@ -104,14 +104,15 @@ func (n *Node) admit(d *directory, from source) (err error) {
 }
 
 // admitMemory refuses data at a node that has not finished its first join, unless a failed Open has put them there.
-func (n *Node) admitMemory(d *directory) (err error) {
+func (n *Node) admitMemory(cfg *Config, d *directory) (err error) {
 	n.beginning.isEmpty, err = n.machine.IsEmpty()
 	switch {
 	case err != nil || n.beginning.isEmpty || !d.joining:
 		return err
 	case d.isNew:
 		return errHasData
-	case changedBy(n.replayKey()) != nil:
+	}
+	if failed, ok := failedJoins.Load(n.replayKey()); ok && cfg.hasMachineOf(failed.(*Config)) {
 		return nil
 	}
 	text, err := fs.ReadFile(fileSystem(&n.cfg), path.Join(n.cfg.Dir, joiningFile))

@@ -115,16 +115,17 @@ func (y system) refuse(s *State, n *Node, how How, log Data) {
 func (y system) isCorrectUse(s *State, n *Node, how How, log Data) bool {
 	data, h, id := n.Storage.Data, n.Storage.History, n.Dir.Cluster
 	isCopyFromBeforeUpgrade := h.ByEarlier && n.Dir.Note.IsMarked
+	hasOthersLabel := n.Storage.Label.Cluster != 0 && n.Storage.Label.Cluster != id
+	isNotedWhole := data.index() > 0 || n.Dir.Note.Phase == WithData
 	switch {
+	case how == Restart && h.ByEarlier && hasOthersLabel && !data.isEmpty() && !isNotedWhole: // 0.13 was interrupted
+		return false
 	case how == Restart && !s.Clusters[id].HasBegun: // an interrupted creation is repeated with its storage
 		return h.By == id && !isCopyFromBeforeUpgrade
 	case data.isEmpty():
 		return true
 	case h.LostLabel:
 		return false
-	case h.ByEarlier && how == Restart && n.Storage.Label.Cluster != 0 && n.Storage.Label.Cluster != id:
-		// 0.13 has restored that label, and must have noted the end of its Restore.
-		return h.By == id && !isCopyFromBeforeUpgrade && (data.index() > 0 || n.Dir.Note.Phase == WithData)
 	case how == Bootstrap && y.upgrades && n.Storage.Label.Phase == Filling: // 0.13 has left it in doubt
 		return false
 	case how == Bootstrap:
