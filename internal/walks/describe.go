@@ -9,7 +9,7 @@ import (
 // between them, and no later event handles one of those messages again.
 func (begin Begin[E, R, M, G]) Describe(events []E) []report.TraceStep {
 	c := begin(contract.PropSet{})
-	s, lastHandling := c.state(), LastHandlings(events)
+	s, lastHandling := c.WalkState(), LastHandlings(events)
 	sys, info := s.System, s.System.Info()
 	trace := []report.TraceStep{
 		{Process: -1, Step: "initial state", Sentence: sys.Narrate(nil, s.Processes, nil), Fields: s.Fields()},

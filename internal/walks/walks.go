@@ -45,7 +45,8 @@ type State[R, M, G any] struct {
 	Checked, Violated, Reached contract.PropSet
 }
 
-func (s *State[R, M, G]) state() *State[R, M, G] { return s }
+// WalkState implements that method of [Cluster].
+func (s *State[R, M, G]) WalkState() *State[R, M, G] { return s }
 
 // Cluster applies events to the [State] that it embeds.
 type Cluster[E Event, R, M, G any] interface {
@@ -54,7 +55,7 @@ type Cluster[E Event, R, M, G any] interface {
 	// Instance returns the action and the parameters of the event that was applied last.
 	Instance(*E) contract.Instance
 
-	state() *State[R, M, G]
+	WalkState() *State[R, M, G]
 }
 
 // Begin returns a new cluster in the first state of one walk.
@@ -75,7 +76,7 @@ func Guarded(run func()) (err error) {
 // one that violates a property, or nil if none does.
 func (begin Begin[E, R, M, G]) Replay(events []E, property int) (taken []E) {
 	c := begin(contract.PropSet{}.With(property))
-	violated := &c.state().Violated
+	violated := &c.WalkState().Violated
 	err := Guarded(func() {
 		for i := 0; i < len(events) && !violated.Any(); i++ {
 			if c.Apply(&events[i]) {
