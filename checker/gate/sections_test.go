@@ -86,12 +86,13 @@ func TestEarlyPanicDoesNotHideAnEarlierReport(t *testing.T) {
 // slowLamp takes its first step only when progress has been reported, or after ten seconds.
 type slowLamp struct {
 	lampSpec
-	reported context.Context
+	// These are a channel and a function, since the checker reads all other memory of a specification.
+	reported <-chan struct{}
 	report   context.CancelFunc
 }
 
 func (l *slowLamp) Next(s *lampState, out *checker.Sink[lampState]) {
-	<-l.reported.Done()
+	<-l.reported
 	l.lampSpec.Next(s, out)
 }
 
@@ -101,9 +102,9 @@ func (l *slowLamp) Write(line []byte) (int, error) {
 }
 
 func TestLargeModelReportsItsProgress(t *testing.T) {
-	lamp := &slowLamp{}
-	lamp.reported, lamp.report = context.WithTimeout(t.Context(), 10*time.Second)
-	defer lamp.report()
+	reported, report := context.WithTimeout(t.Context(), 10*time.Second)
+	defer report()
+	lamp := &slowLamp{reported: reported.Done(), report: report}
 	m := module.Of(&module.Listing[struct{}, lampSpec]{
 		Name: "lamp", Actions: []string{"SwitchOn", "SwitchOff"}, Properties: properties, Models: []struct{}{{}},
 		About: func(*struct{}) module.Model { return module.Model{Name: "lamp"} },
@@ -112,5 +113,5 @@ func TestLargeModelReportsItsProgress(t *testing.T) {
 	})
 	g := &gate.Gate{Out: io.Discard, Options: checker.Options{Workers: 2, Progress: lamp, ProgressEvery: time.Millisecond}}
 	require.NoError(t, g.Models(m, "lamp", ""))
-	assert.Equal(t, context.Canceled, lamp.reported.Err())
+	assert.Equal(t, context.Canceled, reported.Err())
 }
