@@ -4,8 +4,6 @@ package explore
 
 import (
 	"reflect"
-	"sync"
-	"sync/atomic"
 
 	"github.com/quorate/quorate/checker/contract"
 	"github.com/quorate/quorate/checker/internal/store"
@@ -13,40 +11,8 @@ import (
 
 // answerCache is a direct-mapped cache of a function's results. A key is a state without the parts that it does not read.
 type answerCache[T any] struct {
-	isTaken atomic.Bool
 	hits    int
 	entries []answer[T]
-}
-
-// answerCaches lends one cache to each caller at a time. The pool is only the fast way to an idle one: it drops its items at
-// a garbage collection, and at random under the race detector, and a new cache is large and empty.
-type answerCaches[T any] struct {
-	bits int
-	pool sync.Pool
-	mu   sync.Mutex
-	all  []*answerCache[T]
-}
-
-func (c *answerCaches[T]) take() *answerCache[T] {
-	if cache, ok := c.pool.Get().(*answerCache[T]); ok && cache.isTaken.CompareAndSwap(false, true) {
-		return cache
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for _, cache := range c.all {
-		if cache.isTaken.CompareAndSwap(false, true) {
-			return cache
-		}
-	}
-	cache := &answerCache[T]{entries: make([]answer[T], 1<<c.bits)}
-	cache.isTaken.Store(true)
-	c.all = append(c.all, cache)
-	return cache
-}
-
-func (c *answerCaches[T]) giveBack(cache *answerCache[T]) {
-	cache.isTaken.Store(false)
-	c.pool.Put(cache)
 }
 
 // answer is one entry of an answerCache.
@@ -92,11 +58,12 @@ func remembered[T any](spec *Erased, names []string, bits int, compute func(Stat
 		return compute
 	}
 	s := spec.Original.(interface{ asInterned() *interned }).asInterned()
-	caches := &answerCaches[T]{bits: bits}
+	caches := &lender{newValue: func() any { return &answerCache[T]{entries: make([]answer[T], 1<<bits)} }}
 	return func(state State) T {
 		key, h := s.partsOf(store.As[Tuple](state), read)
-		cache := caches.take()
-		defer caches.giveBack(cache)
+		taken := caches.take()
+		defer caches.giveBack(taken)
+		cache := taken.value.(*answerCache[T])
 		e := &cache.entries[h>>(64-bits)]
 		if !e.isSet || e.key != key {
 			*e = answer[T]{key, true, compute(state)}
