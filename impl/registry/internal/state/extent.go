@@ -9,7 +9,7 @@ import (
 	sqlite3 "modernc.org/sqlite/lib"
 )
 
-// Extent says how much a database holds.
+// Extent is the last record and the next schema id of a database.
 type Extent struct {
 	Position
 	// NextID is above all schema ids that were ever given.
