@@ -227,8 +227,8 @@ func (s *step) take(before view, name string, args tuple, proved ...string) view
 	guards, after := s.algebra.Take(a, before, params)
 	for i, guard := range a.Guards() {
 		otherwise := fmt.Sprintf("it takes the model's %s without its guard %s", name, guard)
-		if !slices.Contains(proved, guard) {
-			s.addGoal(otherwise, implies(when, guards[i].(*term)), remedyOfGuard)
+		if cond := implies(when, guards[i].(*term)); cond != yes && !slices.Contains(proved, guard) {
+			s.goals = append(s.goals, goal{otherwise: otherwise, cond: cond, remedy: remedyOfGuard, guard: name + "." + guard})
 		}
 	}
 	s.taken = append(s.taken, taken{name, when})
