@@ -6,14 +6,11 @@
 package typecheck
 
 import (
-	"errors"
 	"fmt"
 	"go/ast"
-	"go/importer"
 	"go/parser"
 	"go/token"
 	"go/types"
-	"io"
 	"maps"
 	"os"
 	"path"
@@ -67,12 +64,7 @@ func Load(root string, patterns ...string) (*Packages, error) {
 			p.byDir[dirOf(pkg)] = pkg
 		}
 	}
-	p.compiled = importer.ForCompiler(p.Positions, "gc", func(importPath string) (io.ReadCloser, error) {
-		if exports[importPath] == "" {
-			return nil, errors.New("no loaded package depends on it")
-		}
-		return os.Open(exports[importPath])
-	})
+	p.compiled = Compiled(p.Positions, exports)
 	return p, nil
 }
 
