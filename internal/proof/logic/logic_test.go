@@ -127,6 +127,53 @@ func TestDecidable(t *testing.T) {
 	}
 }
 
+func TestCycleNamesItsFacts(t *testing.T) {
+	theory := parse(t, `invariant Sender(r): started(r) -> exists m: sent(m) and m.round != r
+		invariant Any(r): exists v: started(r) and v = v
+		lemma L: true using Started, Announced, Any
+		lemma K: true using Started, Sender`)
+	for lemma, want := range map[string]string{
+		"L": `sort Node depends on itself:
+  each Node may give a new Round: Node.round of v in Started
+  each Round may give a new Node: "exists v" for each r in Any`,
+		"K": "each Round may give a new Round: Msg.round of m in Sender\n",
+	} {
+		assert.ErrorContains(t, theory.Obligations(theory.Fact(lemma))[0].Decidable(), want)
+	}
+}
+
+func TestVersionIsTheFirstNumber(t *testing.T) {
+	self, err := os.Executable()
+	require.NoError(t, err)
+	for output, want := range map[string]string{
+		"Z3 version 5.5.0 - 64 bit\n":                                                 "5.5.0",
+		"This is cvc5 version 1.0.3\ncompiled with GCC version 12.2.0\n":              "1.0.3",
+		"cvc5 1.3.2 [git 86cecd8 on branch HEAD]\ncompiled with GCC version 11.4.0\n": "1.3.2",
+	} {
+		t.Setenv("LOGIC_TEST_ANSWER", output)
+		s, err := FindSolver(t.Context(), self)
+		require.NoError(t, err)
+		assert.Equal(t, want, s.Version)
+	}
+}
+
+func TestAnyErrorDiscardsABatch(t *testing.T) {
+	theory := parse(t, "")
+	list := theory.Obligations(theory.Fact("Started"))[:2]
+	self, err := os.Executable()
+	require.NoError(t, err)
+	for answers, want := range map[string][]bool{
+		"unsat\nunsat\n": {true, true}, "sat\nunsat\n": {false, true}, "unsat\nunknown\n": {true, false},
+		"unsat\n": {false, false}, "unsat\nunsat\nunsat\n": {false, false}, "(error)\nunsat\n": {false, false}, "unsat\nunsat\ncrash": {false, false},
+	} {
+		s := Solver{Name: "z3", Path: self, Timeout: DefaultTimeout, Cache: t.TempDir()}
+		t.Setenv("LOGIC_TEST_ANSWER", answers)
+		assert.Equal(t, want, s.ProveTogether(t.Context(), list), answers)
+		t.Setenv("LOGIC_TEST_ANSWER", "crash")
+		assert.Equal(t, want, s.ProveTogether(t.Context(), list), "the cache after %s", answers)
+	}
+}
+
 // numbers returns a structure with two processes, three rounds, and one message for each round.
 func numbers(theory *Theory) *Structure {
 	s := theory.NewStructure()
@@ -208,9 +255,12 @@ func TestSolvers(t *testing.T) {
 			}
 			var failed []string
 			for _, fact := range []string{"Started", "Announced", "NotInitial", "NotInductive", "All", "WithoutInduction", "WithoutBase"} {
-				for _, o := range theory.Obligations(theory.Fact(fact)) {
+				list := theory.Obligations(theory.Fact(fact))
+				together := s.ProveTogether(t.Context(), list)
+				for i, o := range list {
 					ok, err := s.Prove(t.Context(), o)
 					require.NoError(t, err)
+					assert.Equal(t, ok && s.SharesProcess() && len(list) > 1, together[i], o.Name())
 					if !ok {
 						failed = append(failed, o.Name())
 					}

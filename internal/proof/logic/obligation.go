@@ -1,10 +1,6 @@
 package logic
 
-import (
-	"fmt"
-	"maps"
-	"slices"
-)
+import "slices"
 
 // Obligation is one solver query. It holds if its formulas cannot all be true.
 type Obligation struct {
@@ -73,22 +69,36 @@ func (a *Action) enabled() query {
 
 // query returns the violation together with the hypotheses that the proof names.
 func (o Obligation) query() query {
-	q, f := o.violation(), o.Fact
+	q := o.violation()
+	for _, h := range o.hypotheses() {
+		q.formulas = append(q.formulas, h.formula)
+	}
+	return q
+}
+
+// A hypothesis is a fact as an obligation assumes it.
+type hypothesis struct {
+	fact    *Fact
+	formula *expr
+}
+
+func (o Obligation) hypotheses() (list []hypothesis) {
+	f := o.Fact
 	for _, axiom := range o.theory.Facts {
 		if axiom.Kind == "axiom" && !axiom.body.contains(func(e *expr) bool { return e.op == opExists }) {
-			q.formulas = append(q.formulas, axiom.closed())
+			list = append(list, hypothesis{axiom, axiom.closed()})
 		}
 	}
 	if o.Action == o.theory.Init {
-		return q
+		return list
 	}
 	if o.Action != nil {
-		q.formulas = append(q.formulas, f.body)
+		list = append(list, hypothesis{f, f.body})
 	}
 	if f.induction != nil {
 		smaller := o.fresh(f.induction, 0)
-		hypothesis := f.body.substitute(map[*Var]*expr{f.induction: variable(smaller)})
-		q.formulas = append(q.formulas, forall([]*Var{smaller}, implies(less(variable(smaller), variable(f.induction)), hypothesis)))
+		holds := f.body.substitute(map[*Var]*expr{f.induction: variable(smaller)})
+		list = append(list, hypothesis{f, forall([]*Var{smaller}, implies(less(variable(smaller), variable(f.induction)), holds))})
 	}
 	for _, u := range f.uses {
 		if u.action != nil && u.action.Name != o.Action.Name {
@@ -104,81 +114,12 @@ func (o Obligation) query() query {
 				values[v] = variable(open[len(open)-1])
 			}
 		}
-		q.formulas = append(q.formulas, forall(open, u.fact.body.substitute(values)))
+		list = append(list, hypothesis{u.fact, forall(open, u.fact.body.substitute(values))})
 	}
-	return q
+	return list
 }
 
 // fresh returns the i-th variable that the theory does not use. It cannot be evaluated.
 func (o Obligation) fresh(like *Var, i int) *Var {
 	return &Var{like.Name, like.Sort, o.theory.vars + i}
-}
-
-// Decidable returns an error unless the obligation is stratified: no chain of functions and
-// existential quantifiers leads from a universally quantified variable back to its own sort. Such
-// formulas have finitely many instances, so a solver can decide them, and they have a finite model
-// if they have any.
-func (o Obligation) Decidable() error {
-	g := sortGraph{}
-	for _, f := range o.query().formulas {
-		g.add(f, true, map[*Var][]*Sort{})
-	}
-	for _, s := range o.theory.Sorts {
-		if g.reaches(s, s, map[*Sort]bool{}) {
-			return fmt.Errorf("obligation %s is outside the decidable fragment, because sort %s depends on itself: instantiate the fact that causes the cycle with explicit arguments", o.Name(), s.Name)
-		}
-	}
-	return nil
-}
-
-// sortGraph has an edge from A to B if each value of A may give rise to a new term of B.
-type sortGraph map[*Sort][]*Sort
-
-// add adds the edges of e, which is asserted to be true or false. For each variable in scope,
-// sources has the sorts of the universally quantified variables that it depends on.
-func (g sortGraph) add(e *expr, asserted bool, sources map[*Var][]*Sort) {
-	connect := func(to *Sort) (from []*Sort) {
-		for v, sorts := range sources {
-			if e.mentions(v) {
-				from = append(from, sorts...)
-			}
-		}
-		for _, s := range from {
-			if to.values == nil && !slices.Contains(g[s], to) {
-				g[s] = append(g[s], to)
-			}
-		}
-		return from
-	}
-	switch e.op {
-	case opForall, opExists:
-		inner := maps.Clone(sources)
-		if (e.op == opForall) == asserted {
-			inner[e.v] = []*Sort{e.v.Sort}
-		} else {
-			inner[e.v] = connect(e.v.Sort)
-		}
-		sources = inner
-	case opApply:
-		connect(e.sort)
-	}
-	for i, a := range e.args {
-		switch {
-		case e.op == opNot:
-			g.add(a, !asserted, sources)
-		case a.sort == boolSort && (e.op == opEqual || e.op == opApply || e.op == opIf && i == 0):
-			g.add(a, true, sources)
-			g.add(a, false, sources)
-		default:
-			g.add(a, asserted, sources)
-		}
-	}
-}
-
-func (g sortGraph) reaches(from, to *Sort, seen map[*Sort]bool) bool {
-	if seen[from] {
-		return false
-	}
-	seen[from] = true
-	return slices.ContainsFunc(g[from], func(s *Sort) bool { return s == to || g.reaches(s, to, seen) })
 }
