@@ -2,10 +2,16 @@ package logic
 
 import (
 	"crypto/sha256"
+	"embed"
 	"fmt"
 	"os"
 	"path/filepath"
 )
+
+// OwnSource has the files of this package. Whoever keeps a result that depends on them makes them part of its key.
+//
+//go:embed *.go
+var OwnSource embed.FS
 
 // DefaultCache returns a directory in the user's cache for the answers of solvers, or "" if the user has none.
 func DefaultCache() string {

@@ -1,6 +1,7 @@
 package typecheck
 
 import (
+	"embed"
 	"errors"
 	"go/token"
 	"go/types"
@@ -8,6 +9,11 @@ import (
 
 	"golang.org/x/tools/go/gcexportdata"
 )
+
+// OwnSource has this file. Whoever keeps a result that depends on [Compiled] makes it part of the key.
+//
+//go:embed compiled.go
+var OwnSource embed.FS
 
 // Compiled returns an importer of the files that "go list -export" names, which exports has by import path. Unlike
 // go/importer, it also reads those of the release of Go after the one that has built this program.
@@ -35,6 +41,7 @@ func (c *compiledImporter) Import(importPath string) (*types.Package, error) {
 		return nil, err
 	}
 	defer f.Close()
+	//lint:ignore SA1019 Go 1.27 writes archives, which Read alone does not accept
 	r, err := gcexportdata.NewReader(f)
 	if err != nil {
 		return nil, err
