@@ -84,7 +84,7 @@ func (g *Gate) recordHarm(h *Harm) {
 	name := h.Result.Violations[0].Name()
 	g.violations = append(g.violations, violation{h.Command(), h.Flags(), name})
 	if !GuardOnly(h.Case.Module(), h.Result) {
-		g.harm = cmp.Or(g.harm, name)
+		g.noteHarm(name, h.Command(), h.Flags())
 	}
 	if g.Record != nil {
 		g.Record(h.Case, h.Result, Violated)

@@ -1,0 +1,149 @@
+package workcopy
+
+// This file says which parts of an edit the proof cannot judge. docs/proofs/README.md gives the reason for each trusted file.
+
+import (
+	"go/ast"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/spec"
+)
+
+// contracts has the Go for which the proof has a contract, and the files of those contracts.
+func contracts() []string {
+	places := []string{"internal/proof/meaning/*contracts.go"}
+	for _, pattern := range spec.ReviewedFiles() {
+		places = append(places, "spec/"+pattern)
+	}
+	return places
+}
+
+// trusted has the other places in which a mistake could pass the proof.
+var trusted = []string{
+	"docs/proofs/", "internal/proof/meaning/", "spec/reviewed.go",
+	"internal/proof/logic/", "internal/proof/symbolic/", "internal/shared/typecheck/",
+	"internal/proof/kraftproof/prove.go", "internal/proof/kraftproof/theory.go",
+}
+
+// checked has the exceptions: the solver checks all that these files say.
+var checked = []string{
+	"docs/proofs/local.fol", "docs/proofs/mutations.fol", "docs/proofs/files.go",
+	"internal/proof/meaning/*explain.go", "internal/proof/meaning/*invariants.go", "internal/proof/meaning/mutations.go",
+}
+
+// judges has the places in spec that take no step: models, pins, properties, wording and the checks of those.
+var judges = []string{
+	"spec/*.go", "spec/audit/", "spec/internal/", "spec/quorate/", "spec/kraft/models/", "spec/kraft/live/", "spec/kraft/wording/", "spec/kraft/catalogue/",
+	"spec/*/invariants.go", "spec/*/goals.go", "spec/*/properties.go", "spec/kraft/runner/properties.go",
+	"spec/*/system/models*.go", "spec/*/system/listed.go", "spec/*/system/pairs.go", "spec/*/system/live.go", "spec/*/system/pins.go",
+	"spec/*/system/mutations.go", "spec/*/system/describe.go", "spec/*/system/narrate.go", "spec/kraft/system/orbits.go",
+}
+
+// Trusted returns the changed files that the proof takes on trust.
+func (e *Edit) Trusted() []string {
+	return slices.DeleteFunc(e.Files(), func(name string) bool { return !isTrusted(name) })
+}
+
+func isTrusted(name string) bool {
+	return IsBelow(name, contracts()...) || IsBelow(name, trusted...) && !IsBelow(name, checked...)
+}
+
+// ChangesContracts reports whether a contract has changed, or the Go that it describes.
+func (e *Edit) ChangesContracts() bool {
+	return slices.ContainsFunc(e.Files(), func(name string) bool { return IsBelow(name, contracts()...) })
+}
+
+// ChangesModel reports whether a file of the proof's model has changed.
+func (e *Edit) ChangesModel() bool {
+	return slices.ContainsFunc(e.Files(), func(name string) bool { return IsBelow(name, "docs/proofs/*.fol") })
+}
+
+// Uncovered returns the changes of the specification that may alter a step, and that a proof has not read. executed has the
+// [Unit.ID] of each function that it has executed. Trusted files are left to [Edit.Trusted].
+func (e *Edit) Uncovered(executed map[string]bool) (units []Unit) {
+	inSteps := e.inSteps()
+	for _, u := range e.Changed {
+		switch {
+		case !IsBelow(u.File, "spec/") || isTrusted(u.File):
+		case u.Function != "":
+			if inSteps[u] && !executed[u.ID()] {
+				units = append(units, u)
+			}
+		case !IsBelow(u.File, judges...) && !isOfProtocol(u.File): // the proof reads all declarations of the protocol
+			units = append(units, u)
+		}
+	}
+	return units
+}
+
+var formula = regexp.MustCompile(`^//spec:(invariant|always|part|goal)\b`)
+
+// inSteps returns the functions that may run in a step. It begins with all but the judges, the formulas and the helpers, and
+// follows names, without regard to types. So it errs towards too many.
+func (e *Edit) inSteps() map[Unit]bool {
+	found := map[Unit]bool{}
+	users := e.users()
+	var queue []Unit
+	for u, f := range e.functions {
+		isFormula := f.Doc != nil && slices.ContainsFunc(f.Doc.List, func(c *ast.Comment) bool { return formula.MatchString(c.Text) })
+		isHelper := !f.Name.IsExported() && len(users[u]) > 0
+		if !IsBelow(u.File, judges...) && !isFormula && !isHelper {
+			found[u], queue = true, append(queue, u)
+		}
+	}
+	uses := map[Unit][]Unit{}
+	for used, list := range users {
+		for _, user := range list {
+			uses[user] = append(uses[user], used)
+		}
+	}
+	for ; len(queue) > 0; queue = queue[1:] {
+		for _, used := range uses[queue[0]] {
+			if !found[used] {
+				found[used], queue = true, append(queue, used)
+			}
+		}
+	}
+	return found
+}
+
+// Callers returns the names of the changed functions, then of those that mention one of them, and so on.
+func (e *Edit) Callers() (names []string) {
+	users := e.users()
+	queue := slices.DeleteFunc(slices.Clone(e.Changed), func(u Unit) bool { return u.Function == "" })
+	for i := 0; i < len(queue); i++ {
+		names = append(names, queue[i].Name())
+		for _, user := range users[queue[i]] {
+			if !slices.Contains(queue, user) {
+				queue = append(queue, user)
+			}
+		}
+	}
+	return names
+}
+
+// users returns, for each function, the others that mention its name. Case is ignored, since an action calls the rule
+// mayExpose as Rules.MayExpose.
+func (e *Edit) users() map[Unit][]Unit {
+	byName := map[string][]Unit{}
+	for u := range e.functions {
+		byName[strings.ToLower(u.Name())] = append(byName[strings.ToLower(u.Name())], u)
+	}
+	users := map[Unit][]Unit{}
+	for _, user := range inOrder(e.functions) {
+		for n := range ast.Preorder(e.functions[user]) {
+			name, ok := n.(*ast.Ident)
+			if !ok || name == e.functions[user].Name {
+				continue
+			}
+			for _, used := range byName[strings.ToLower(name.Name)] {
+				if used != user && !slices.Contains(users[used], user) {
+					users[used] = append(users[used], user)
+				}
+			}
+		}
+	}
+	return users
+}
