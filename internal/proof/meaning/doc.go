@@ -51,5 +51,29 @@ func triggeredBy(trigger any, holds bool) bool { return holds }
 // same is == for a type to which Go does not apply that.
 func same(a, b any) bool { return reflect.DeepEqual(a, b) }
 
+// every reports whether holds, a func(T) bool, is true of each part of v that has the type T. Those are the fields of
+// structs and the elements of arrays, so a statement also covers a field that an author adds. Logs and snapshots have no parts.
+func every(v, holds any) bool {
+	whole, f := reflect.ValueOf(v), reflect.ValueOf(holds)
+	switch t := whole.Type(); {
+	case t == f.Type().In(0):
+		return f.Call([]reflect.Value{whole})[0].Bool()
+	case t == reflect.TypeFor[Log]() || t == reflect.TypeFor[values.Snapshots]():
+	case t.Kind() == reflect.Struct:
+		for _, part := range whole.Fields() {
+			if !every(part.Interface(), holds) {
+				return false
+			}
+		}
+	case t.Kind() == reflect.Array:
+		for _, part := range whole.Seq2() {
+			if !every(part.Interface(), holds) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
 // tryExamples stands in for the quantifier in compiled code. Only tests set it, and only they reach it.
 var tryExamples func(body any) bool

@@ -71,6 +71,8 @@ func (e *processExamples) draw(t reflect.Type) reflect.Value {
 		for i := range p {
 			p[i] = e.draw(reflect.TypeOf(p[i])).Interface().(composed.Contents)
 		}
+	case *int:
+		*p = e.IntN(10)
 	case *module.Drop:
 		*p = module.Drop{Action: uint8(e.IntN(3)), Guard: module.Guard(e.IntN(3))}
 	default:
@@ -112,8 +114,11 @@ func (e *processExamples) checkCall(t *testing.T, c Contract) bool {
 	name := runtime.FuncForPC(reflect.ValueOf(c.Of).Pointer()).Name()
 	if c.Instead != nil {
 		require.Equal(t, contents(results...), contents(call(c.Instead, args)...), "%s of %v", name, contents(args...))
-	} else if !call(c.Ensures, append(args, results...))[0].Bool() {
-		require.Fail(t, "a contract is false", "%s of %v is %v", name, contents(args...), contents(results...))
+	}
+	for _, condition := range []any{c.Ensures, c.Details} {
+		if condition != nil && !call(condition, append(args, results...))[0].Bool() {
+			require.Fail(t, "a contract is false", "%s of %v is %v", name, contents(args...), contents(results...))
+		}
 	}
 	return true
 }
@@ -139,7 +144,7 @@ func TestProcessContracts(t *testing.T) {
 		Definitions(holds)
 		Induction(holds, Replay{effectOf(e.log()), e.record()})
 		for i, c := range ProcessContracts {
-			if c.Ensures == nil && c.Instead == nil || e.checkCall(t, c) {
+			if c.Ensures == nil && c.Details == nil && c.Instead == nil || e.checkCall(t, c) {
 				returned[i]++
 			}
 		}

@@ -101,17 +101,25 @@ var ProcessContracts = []Contract{
 	{Of: clusterid.Record.Kind},
 	{Of: clusterid.Record.ID},
 	{Of: (*bootstrap.Log).End},
-	{Of: (*bootstrap.Log).Last},
 	{Of: (*clusterid.Log).End},
-	{Of: (*clusterid.Log).At},
-	{Of: idvalues.With},
 	{Of: clusterid.Lists},
-	{Of: composed.CountOrdinary},
-	{Of: composed.HasIDFrom},
-	{Of: composed.LedAfterBootstrap},
+	{Of: composed.CountOrdinary, IsOpaque: true},
+	{Of: composed.HasIDFrom, IsOpaque: true},
+	{Of: composed.LedAfterBootstrap, IsOpaque: true},
 	{Of: Goals.If},
 	{Of: (*module.Drop).Takes, Instead: func(d *module.Drop, a uint8, g module.Guard) bool { return d.Action == a && d.Guard == g }},
-	{Of: idvalues.Has, Ensures: func(s clusterid.Set, _ int, has bool) bool { return s != 0 || !has }},
+	{
+		Of:      idvalues.Has,
+		Ensures: func(s clusterid.Set, _ int, has bool) bool { return s != 0 || !has },
+		Details: func(s clusterid.Set, i int, has bool) bool { return i < 0 || has == hasBit(s, i) },
+	},
+	{Of: idvalues.With, Details: func(s clusterid.Set, i int, now clusterid.Set) bool {
+		isUnion := 0 <= int(now) && int(now) < 1<<8
+		for k := range 8 {
+			isUnion = isUnion && hasBit(now, k) == (k == i || hasBit(s, k))
+		}
+		return i < 0 || isUnion
+	}},
 
 	// Records.
 	{
@@ -165,6 +173,7 @@ var ProcessContracts = []Contract{
 		o := originOfControllers(*view)
 		return !o.isKnown || Offset(at) >= o.to || r == firstView(o.log.At(Offset(at)))
 	}},
+	{Of: (*bootstrap.Log).Last, Details: func(view *bootstrap.Log, r bootstrap.Record) bool { return r == view.At(max(view.End(), 1)-1) }},
 	{Of: (*bootstrap.Log).Append, Ensures: func(_ *bootstrap.Log, r bootstrap.Record, now bootstrap.Log) bool {
 		return r.Kind() == bootstrap.NoRecord || now.Last() == r
 	}},
@@ -180,6 +189,10 @@ var ProcessContracts = []Contract{
 	// A node's view of it.
 	{Of: composed.NodeLog, Ensures: func(l *Log, view clusterid.Log) bool {
 		return Offset(view.End()) == l.End() && originOfNodes(view) == origin{true, *l, 0, l.End()} && (l.End() > 0 || !hasFirst(&view))
+	}},
+	{Of: (*clusterid.Log).At, Details: func(view *clusterid.Log, at uint8, r clusterid.Record) bool {
+		o := originOfNodes(*view)
+		return !o.isKnown || Offset(at) >= o.to || r == secondView(o.log.At(Offset(at)))
 	}},
 	{Of: (*clusterid.Log).Append, Ensures: func(view *clusterid.Log, r clusterid.Record, now clusterid.Log) bool {
 		return r.Kind() == clusterid.NoRecord || now.End() == view.End()+1
@@ -222,6 +235,19 @@ func hasFirst(view *clusterid.Log) bool { return view.At(0).Kind() != clusterid.
 func firstView(run kraft.Run) bootstrap.Record {
 	r, _ := composed.Views(run)
 	return r
+}
+
+func secondView(run kraft.Run) clusterid.Record {
+	_, r := composed.Views(run)
+	return r
+}
+
+// hasBit reports whether a set has a member, without the operators on bits.
+func hasBit(s clusterid.Set, i int) (has bool) {
+	for k := range 8 {
+		has, s = has || k == i && s%2 == 1, s/2
+	}
+	return has
 }
 
 // The words of the contracts. The proof knows only what is said above, and tests run these bodies.
