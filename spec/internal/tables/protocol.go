@@ -21,6 +21,7 @@ type protocol struct {
 	Budgets, Switches []*constant
 	Variables, Fields []*field // of Replica, and of Msg
 	Properties        []*property
+	Helpers           []helper
 	Rules             []rule
 
 	// subjects has the other packages, by their names.
@@ -82,10 +83,12 @@ func readProtocol(texts texts) (*protocol, error) {
 			p.readTimer(d)
 		case "says":
 			p.readSentence(d)
+		case "helper":
+			p.readHelper(d)
 		case "part":
 			parts = append(parts, d)
 		default:
-			p.refuse(d, "there is no directive %q: use budget, switch, range, timer, says, rule, invariant, always, part, goal, "+
+			p.refuse(d, "there is no directive %q: use budget, switch, range, timer, says, rule, invariant, always, part, helper, goal, "+
 				"guards, breaks, stalls, spares or unmodelled", d.verb)
 		}
 	}
