@@ -1,0 +1,272 @@
+package symbolic
+
+import (
+	"errors"
+	"go/ast"
+	"go/types"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/proof/logic"
+)
+
+// This file states the goals for the specification's own guarantees. It takes the proof of the actions and that of the model
+// as given, and so may assume all their goals and theorems.
+
+// A formula is a function of spec/kraft with the directive invariant, always, part or helper. The names of its parameters say
+// what it is about.
+type formula struct {
+	*types.Func
+	params   []string
+	isHelper bool
+}
+
+func (f *formula) has(names ...string) bool {
+	return slices.ContainsFunc(names, func(name string) bool { return slices.Contains(f.params, name) })
+}
+
+// isOfState reports whether the formula is an invariant. So is one of steps that reads only the new replica.
+func (f *formula) isOfState() bool {
+	return !f.has("action", "old", "now", "m") || slices.Equal(f.params, []string{"now"})
+}
+
+// isOfMessage reports whether the formula reads only the message that is sent. It then holds of each that is received.
+func (f *formula) isOfMessage() bool { return slices.Equal(f.params, []string{"m"}) }
+
+// isShared reports whether a step of one replica may break the formula for another. No induction is tried then.
+func (f *formula) isShared() bool { return f.has("a", "b", "g") }
+
+// formulas returns those of spec/kraft, in the order of the source.
+func (p *Program) formulas() (list []*formula) {
+	for _, file := range p.files[kraftDir] {
+		for _, d := range file.Decls {
+			d, ok := d.(*ast.FuncDecl)
+			if !ok || d.Doc == nil {
+				continue
+			}
+			for _, c := range d.Doc.List {
+				directive, _ := ast.ParseDirective(c.Pos(), c.Text)
+				verb := strings.TrimSuffix(directive.Name, ":")
+				if directive.Tool == "spec" && slices.Contains([]string{"invariant", "always", "part", "helper"}, verb) {
+					f := &formula{Func: p.Defs[d.Name].(*types.Func), isHelper: verb == "helper"}
+					for v := range f.Signature().Params().Variables() {
+						f.params = append(f.params, v.Name())
+					}
+					list = append(list, f)
+					break
+				}
+			}
+		}
+	}
+	return list
+}
+
+// A scene is where formulas must hold: in any state, in the first one, or after an action.
+type scene struct {
+	*step
+	// action is nil in the first two.
+	action *term
+	// other and history exist only in any state.
+	other, history *pointer
+	// hints has true statements, in the order in which they are given to the solver. It is lost if it gets all at once.
+	hints [][]*term
+}
+
+func newScene(s *step, action *term) *scene {
+	s.work = 0
+	snapshots := s.packages[valuesDir].Scope().Lookup("Snapshots").Type()
+	s.natives[method(snapshots, "All")] = &native{func(all tuple) value { return s.load(as[*pointer](s.machine, all[0])) }}
+	for _, pkg := range s.kraft.Imports() {
+		if pkg.Path() == "slices" {
+			s.natives[pkg.Scope().Lookup("ContainsFunc").(*types.Func)] = &native{func(args tuple) value {
+				if all, ok := args[0].(*term); !ok || all.sort != snapshotsSort {
+					s.refuse("a search in a slice other than a replica's snapshots")
+				}
+				return s.run("SomeSnapshot", args...)
+			}}
+		}
+	}
+	s.natives[s.function("both")] = &native{func(args tuple) value { return apply(opBoth, boolSort, s.leaves(args)...) }}
+	return &scene{step: s, action: action, hints: [][]*term{nil, {s.run("EagerTree").(*term)}, s.details}}
+}
+
+// firstState returns the scene in which a replica begins.
+func (p *Program) firstState(t *logic.Theory) *scene {
+	s := newStep(p, t.Base())
+	s.initially()
+	return newScene(s, nil)
+}
+
+// afterAction returns the scene of an action. A step that is not enabled changes nothing.
+func (p *Program) afterAction(t *logic.Theory, action *term) *scene {
+	s := newStep(p, t.Base())
+	s.refine(action)
+	s.assume(s.enabled)
+	return newScene(s, action)
+}
+
+// theoremsOfTwo are the theorems that speak of at most two replicas and of no majority, except those that follow from them.
+// The last slows the solver down.
+var theoremsOfTwo = []string{"ElectionSafety", "CommittedStable", "HighWatermarkSound", "SnapshotSafety", "LogMatching"}
+
+// anyState returns the scene of two replicas and a history, of which only the theorems are known.
+func (p *Program) anyState(t *logic.Theory) *scene {
+	s := newStep(p, t.Base())
+	s.begin()
+	s.freeze()
+	s.messages = tuple{s.run("Incoming", s.old, s.got)}
+	c := newScene(s, nil)
+	c.other, c.history = readOnly(s.arbitrary(s.typeNamed("Replica"), "other")), s.anyHistory()
+	s.given("AreDistinct", s.now, c.other)
+
+	var nodes []value
+	var views []view
+	for _, r := range []*pointer{s.now, c.other} {
+		s.self = s.canonical(s.theory.Sort("Node"), s.run("Self", r))
+		nodes, views = append(nodes, s.self), append(views, s.view(r))
+		s.given("IsWithinLimits", r)
+		s.given("Invariant", s.constants, r)
+		s.assumeLemmas(views[len(views)-1])
+	}
+	// The model's ghosts are some relations for which the theorems hold.
+	state := func(symbol *logic.Symbol, args []value) value {
+		i := 0
+		switch symbol.Class {
+		case logic.Ghost:
+			return function("ghost "+symbol.Name, boolSort, s.leaves(tuple(args))...)
+		case logic.State:
+			i = slices.IndexFunc(nodes, func(node value) bool { return identical(node, args[0]) })
+		}
+		s.self = nodes[i]
+		return views[i](symbol, args)
+	}
+	var theorems []*term
+	for _, name := range theoremsOfTwo {
+		theorem := s.theory.Fact(name)
+		if theorem == nil {
+			s.refuse("the theorem " + name + ", which the model lacks")
+		}
+		for first := range nodes {
+			given := map[*logic.Var]value{}
+			for _, v := range theorem.Vars {
+				if v.Sort.Name == "Node" {
+					given[v] = nodes[(first+len(given))%2]
+				}
+			}
+			theorems = append(theorems, s.holds(theorem, state, given))
+		}
+	}
+	known := len(s.assumed)
+	isExposed := &native{func(args tuple) value { return state(s.theory.Symbol("exposed"), args) }}
+	s.given("History", isExposed, c.history, function("exposer", intSort))
+	s.given("Landmarks", s.now, c.other, c.history, c.anySnapshot())
+	history := slices.Clone(s.assumed[known:])
+	s.assumed = s.assumed[:known]
+	c.hints = [][]*term{nil, slices.Concat(history, theorems[:len(theorems)-len(nodes)]), slices.Concat(c.hints[1], theorems, s.details)}
+	return c
+}
+
+// anyHistory returns a history in which a formula can read only the exposed records.
+func (s *step) anyHistory() *pointer {
+	var g tuple
+	for field := range s.kraft.Scope().Lookup("Ghost").Type().Underlying().(*types.Struct).Fields() {
+		if field.Name() == "Exposed" {
+			g = append(g, function("exposed", logSort))
+		} else {
+			g = append(g, unknown{field.Name()})
+		}
+	}
+	return readOnly(g)
+}
+
+// anySnapshot returns one that stands for all.
+func (c *scene) anySnapshot() value { return c.arbitrary(c.typeNamed("Snapshot"), "any Snapshot") }
+
+// goal returns what the scene must show for a formula. As in the checker, a formula of one step skips the loss of a disk.
+func (c *scene) goal(f *formula) *term {
+	switch {
+	case f.isOfState():
+		return c.holdsOf(f, c.now)
+	case c.action == nil:
+		return yes
+	}
+	holds := c.evaluate(f, map[string]value{"action": c.action, "old": c.old, "now": c.now, "m": c.out})
+	switch {
+	case f.has("m"):
+		return implies(c.sends, holds)
+	case f.has("q"):
+		return holds
+	}
+	return or(c.run("ReplacesDisk", c.action).(*term), holds)
+}
+
+// hypothesis returns what the scene may assume of a formula, by induction.
+func (c *scene) hypothesis(f *formula) *term {
+	switch {
+	case c.action == nil:
+	case f.isOfState():
+		return c.holdsOf(f, c.old)
+	case f.isOfMessage() && c.call(c.packages[runnerDir].Scope().Lookup("Handles"), tuple{c.action}) == yes:
+		return c.evaluate(f, map[string]value{"m": c.got})
+	}
+	return yes
+}
+
+// holdsOf returns a formula of states for a replica. Both replicas of any state are arbitrary, so one order of them is enough.
+func (c *scene) holdsOf(f *formula, r *pointer) *term {
+	holds := c.evaluate(f, map[string]value{"r": r, "now": r, "a": r, "b": c.other, "s": c.anySnapshot(), "g": c.history})
+	if f.has("s") {
+		return implies(c.run("HoldsSnapshot", r, c.anySnapshot()).(*term), holds)
+	}
+	return holds
+}
+
+// evaluate returns the term that a formula is true, and does not panic or overflow.
+func (c *scene) evaluate(f *formula, given map[string]value) *term {
+	given["q"] = c.run("QuorumOf", c.constants, c.arbitrary(c.kraft.Scope().Lookup("Quorum").Type(), "any Quorum"))
+	var args tuple
+	for _, name := range f.params {
+		args = append(args, given[name])
+	}
+	c.work, c.goals, c.checking = 0, nil, false
+	c.call(f.Func, args) // which refuses the loops and calls that only an action may have
+	c.checking = true
+	holds := c.withoutFailures(as[*term](c.machine, c.call(f.Func, args)))
+	if c.checking = false; holds.free != 0 {
+		c.refuse("a search among snapshots that may panic or overflow")
+	}
+	return holds
+}
+
+// obstacle returns the reason why the proof cannot state a formula, or "".
+func (p *Program) obstacle(t *logic.Theory, f *formula) string {
+	switch {
+	case f.has("replicas"):
+		return "it reads all replicas"
+	case f.has("g") && !f.isOfState():
+		return "it compares a step with the history"
+	}
+	ghost := p.kraft.Scope().Lookup("Ghost").Type()
+	for n := range ast.Preorder(p.decls[f.Func]) {
+		if e, ok := n.(*ast.SelectorExpr); ok && e.Sel.Name != "Exposed" && types.Identical(p.TypeOf(e.X), types.NewPointer(ghost)) {
+			return "it reads " + types.ExprString(e) + ", and the proof knows only g.Exposed"
+		}
+	}
+	s, opaque := newStep(p, t.Base()), ""
+	err := s.try(func() {
+		s.begin()
+		s.freeze()
+		s.out, s.sends = s.got, yes
+		c := newScene(s, function("action", intSort))
+		s.now, c.history = readOnly(s.arbitrary(s.typeNamed("Replica"), "other")), s.anyHistory()
+		c.other = s.old
+		opaque = p.opaqueIn(c.goal(f))
+	})
+	if refusal, ok := errors.AsType[*Refusal](err); ok {
+		return "the proof cannot read " + refusal.What + " (" + refusal.Position + ")"
+	}
+	if opaque != "" {
+		return "it calls " + opaque + ", which no contract describes"
+	}
+	return ""
+}
