@@ -38,9 +38,9 @@ func Find() (*Copy, error) {
 }
 
 func isRoot(dir string) bool {
-	_, ofModule := os.Stat(filepath.Join(dir, "go.mod"))
+	_, ofProof := os.Stat(filepath.Join(dir, "internal", "proof", "meaning"))
 	_, ofSpec := os.Stat(filepath.Join(dir, "spec", "kraft"))
-	return ofModule == nil && ofSpec == nil
+	return ofProof == nil && ofSpec == nil
 }
 
 // Files returns the files of the copy, as they are when they are read.

@@ -31,6 +31,7 @@ var trusted = []string{
 var checked = []string{
 	"docs/proofs/local.fol", "docs/proofs/mutations.fol", "docs/proofs/files.go",
 	"internal/proof/meaning/*explain.go", "internal/proof/meaning/*invariants.go", "internal/proof/meaning/mutations.go",
+	"internal/proof/meaning/pinned.go",
 }
 
 // judges has the places in spec that take no step: models, pins, properties, wording and the checks of those.
@@ -78,7 +79,7 @@ func (e *Edit) Uncovered(executed map[string]bool) (units []Unit) {
 	return units
 }
 
-var formula = regexp.MustCompile(`^//spec:(invariant|always|part|goal)\b`)
+var formula = regexp.MustCompile(`^//spec:(invariant|always|part|goal|helper)\b`)
 
 // inSteps returns the functions that may run in a step. It begins with all but the judges, the formulas and the helpers, and
 // follows names, without regard to types. So it errs towards too many.

@@ -131,6 +131,7 @@ func (e Edit) suspectsIn(m *module.Module) []*gate.Case {
 		if err != nil {
 			return // make protocol reports a wrong row
 		}
+		c.Pin = model.Pin // as an estimate of its size
 		isSame := func(other *gate.Case) bool { return slices.Equal(other.Values(), c.Values()) }
 		if !slices.ContainsFunc(ofBugs, isSame) && !slices.ContainsFunc(ofActions, isSame) {
 			*list = append(*list, c)
