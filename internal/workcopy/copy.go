@@ -6,6 +6,7 @@ package workcopy
 
 import (
 	"bytes"
+	"fmt"
 	"io/fs"
 	"os"
 	"path"
@@ -104,4 +105,30 @@ func IsBelow(name string, places ...string) bool {
 		matches, _ := path.Match(place, name)
 		return matches || strings.HasSuffix(place, "/") && strings.HasPrefix(name, place)
 	})
+}
+
+// RefuseOlder returns an error if the working copy has edited the protocol since the running program was built. It is for the
+// programs that "go run" builds, and built has their folder spec. A file that is older than the program does not count: the
+// program then has an overlay on purpose.
+func RefuseOlder(built fs.FS) error {
+	c, err := Find()
+	if err != nil || c == nil {
+		return err
+	}
+	program, err := executable()
+	if err != nil {
+		return err
+	}
+	linked, err := os.Stat(program)
+	if err != nil {
+		return err
+	}
+	spec := &Copy{filepath.Join(c.Root, "spec")}
+	newer, err := spec.Newer(built)
+	for _, name := range newer {
+		if info, err := fs.Stat(spec.Files(), name); err == nil && IsBelow(name, "*/*.go") && info.ModTime().After(linked.ModTime()) {
+			return fmt.Errorf("spec/%s changed since this program was built: build it again", name)
+		}
+	}
+	return err
 }

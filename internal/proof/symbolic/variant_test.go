@@ -21,7 +21,7 @@ import (
 func proveVariant(t *testing.T, v Variant, first kraft.ActionID) string {
 	t.Helper()
 	parts := append(runner.ActionNames()[:kraft.NumReplicaActions:kraft.NumReplicaActions], Initially)
-	opt := Options{Solver: z3(t), Only: StartingWith(first.String(), parts), Workers: 1, hidesExample: true}
+	opt := Options{Solver: z3(t), Only: StartingWith([]string{first.String()}, parts), Workers: 1, hidesExample: true}
 	line, _, _ := strings.Cut(outcome(prove(t, os.DirFS(root(t)), v, opt)), "\n")
 	t.Log(line)
 	assert.NotContains(t, line, "no literal has that ID")

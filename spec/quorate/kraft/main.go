@@ -5,11 +5,18 @@
 package main
 
 import (
+	"github.com/spf13/cobra"
+
 	"github.com/quorate/quorate/checker/command"
 	"github.com/quorate/quorate/checker/module"
+	"github.com/quorate/quorate/internal/workcopy"
+	"github.com/quorate/quorate/spec"
 	"github.com/quorate/quorate/spec/internal/unbounded"
 )
 
 func main() {
-	(&command.Program{Name: "quorate", Short: "Explore the specification of KRaft", Modules: []*module.Module{unbounded.Module()}}).Main()
+	(&command.Program{
+		Name: "quorate", Short: "Explore the specification of KRaft", Modules: []*module.Module{unbounded.Module()},
+		Before: func(*cobra.Command) error { return workcopy.RefuseOlder(spec.Source) },
+	}).Main()
 }
