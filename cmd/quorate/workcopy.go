@@ -69,7 +69,10 @@ func ensureCurrent(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	} else if wc == nil {
-		return nameOwnSpecification(cmd)
+		if cmd.GroupID == command.GroupModels {
+			fmt.Fprintf(cmd.ErrOrStderr(), "quorate: there is no working copy here, so the specification is this program's own: %s\n", version.OfProgram())
+		}
+		return nil
 	}
 	if need.mayBuild {
 		if err := deriveTables(cmd, wc); err != nil {
@@ -120,23 +123,6 @@ func deriveTables(cmd *cobra.Command, wc *workcopy.Copy) error {
 	case err != nil:
 		return fmt.Errorf("the tables of the specification cannot be derived: %w", err)
 	}
-	return nil
-}
-
-// nameOwnSpecification says what a command about models judges outside a working copy.
-func nameOwnSpecification(cmd *cobra.Command) error {
-	if cmd.GroupID != command.GroupModels {
-		return nil
-	}
-	edit, err := workcopy.ReadEdit(root.Source, workcopy.Released)
-	if err != nil {
-		return err
-	}
-	edited := ""
-	if files := edit.Files(); files != nil {
-		edited = ", built with an edit of " + firstOf(files)
-	}
-	fmt.Fprintf(cmd.ErrOrStderr(), "quorate: outside a working copy, this program uses its own specification, that of %s%s.\n", version.Number(), edited)
 	return nil
 }
 

@@ -4,6 +4,7 @@ package workcopy
 
 import (
 	"go/ast"
+	"go/types"
 	"regexp"
 	"slices"
 	"strings"
@@ -110,10 +111,13 @@ func (e *Edit) inSteps() map[Unit]bool {
 	return found
 }
 
-// Callers returns the names of the changed functions, then of those that mention one of them, and so on.
+// Callers returns the names of the changed functions, then of those that call one of them, and so on.
 func (e *Edit) Callers() (names []string) {
-	users := e.users()
 	queue := slices.DeleteFunc(slices.Clone(e.Changed), func(u Unit) bool { return u.Function == "" })
+	if len(queue) == 0 {
+		return nil
+	}
+	users := e.users()
 	for i := 0; i < len(queue); i++ {
 		names = append(names, queue[i].Name())
 		for _, user := range users[queue[i]] {
@@ -125,7 +129,7 @@ func (e *Edit) Callers() (names []string) {
 	return names
 }
 
-// users returns, for each function, the others that mention its name. Case is ignored, since an action calls the rule
+// users returns, for each function, the others that call one of its name. Case is ignored, since an action calls the rule
 // mayExpose as Rules.MayExpose.
 func (e *Edit) users() map[Unit][]Unit {
 	byName := map[string][]Unit{}
@@ -135,11 +139,12 @@ func (e *Edit) users() map[Unit][]Unit {
 	users := map[Unit][]Unit{}
 	for _, user := range inOrder(e.functions) {
 		for n := range ast.Preorder(e.functions[user]) {
-			name, ok := n.(*ast.Ident)
-			if !ok || name == e.functions[user].Name {
+			call, ok := n.(*ast.CallExpr)
+			if !ok {
 				continue
 			}
-			for _, used := range byName[strings.ToLower(name.Name)] {
+			name := types.ExprString(call.Fun)
+			for _, used := range byName[strings.ToLower(name[strings.LastIndex(name, ".")+1:])] {
 				if used != user && !slices.Contains(users[used], user) {
 					users[used] = append(users[used], user)
 				}

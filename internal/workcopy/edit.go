@@ -5,7 +5,6 @@ package workcopy
 import (
 	"bytes"
 	"crypto/sha256"
-	_ "embed"
 	"fmt"
 	"go/ast"
 	"go/parser"
@@ -22,11 +21,6 @@ import (
 
 // ReleasedFile has a line for each unit of the release: its digest, its file, and the name of its function if it is one.
 const ReleasedFile = "internal/workcopy/released.txt"
-
-// Released is that file as it was when the program was built.
-//
-//go:embed released.txt
-var Released []byte
 
 // recorded has the directories whose files are compared.
 var recorded = []string{"spec", "docs/proofs", "internal/proof", "internal/shared/typecheck"}
