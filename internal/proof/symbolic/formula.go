@@ -66,7 +66,7 @@ type scene struct {
 	*step
 	// action is nil in the first two.
 	action *term
-	// other and history exist only in any state.
+	// other is the second replica of any state, and history is a kraft.Ghost.
 	other, history *pointer
 	// hints has true statements, in the order in which they are given to the solver. It is lost if it gets all at once.
 	hints [][]*term
@@ -87,7 +87,7 @@ func newScene(s *step, action *term) *scene {
 		}
 	}
 	s.natives[s.function("both")] = &native{func(args tuple) value { return apply(opBoth, boolSort, s.leaves(args)...) }}
-	return &scene{step: s, action: action, hints: [][]*term{nil, {s.run("EagerTree").(*term)}, s.details}}
+	return &scene{step: s, action: action, history: s.anyHistory(), hints: [][]*term{nil, {s.run("EagerTree").(*term)}, s.details}}
 }
 
 // firstState returns the scene in which a replica begins.
@@ -102,12 +102,18 @@ func (p *Program) afterAction(t *logic.Theory, action *term) *scene {
 	s := newStep(p, t.Base())
 	s.refine(action)
 	s.assume(s.enabled)
-	return newScene(s, action)
+	c := newScene(s, action)
+	c.hints[0] = c.apart(func() {
+		c.assumeTheorems(theoremsOfCommits, c.old)
+		c.assumeTheorems(theoremsOfCommits, c.now)
+		c.assumeHistory(c.old, c.now)
+	})
+	return c
 }
 
-// theoremsOfTwo are the theorems that speak of at most two replicas and of no majority, except those that follow from them.
-// The last slows the solver down.
-var theoremsOfTwo = []string{"ElectionSafety", "CommittedStable", "HighWatermarkSound", "SnapshotSafety", "LogMatching"}
+// theoremsOfCommits say that some records of a replica are exposed. The model never takes that back, so for the replica before
+// a step they also hold with the history after it.
+var theoremsOfCommits = []string{"HighWatermarkSound", "SnapshotSafety"}
 
 // anyState returns the scene of two replicas and a history, of which only the theorems are known.
 func (p *Program) anyState(t *logic.Theory) *scene {
@@ -116,54 +122,77 @@ func (p *Program) anyState(t *logic.Theory) *scene {
 	s.freeze()
 	s.messages = tuple{s.run("Incoming", s.old, s.got)}
 	c := newScene(s, nil)
-	c.other, c.history = readOnly(s.arbitrary(s.typeNamed("Replica"), "other")), s.anyHistory()
+	c.other = readOnly(s.arbitrary(s.typeNamed("Replica"), "other"))
 	s.given("AreDistinct", s.now, c.other)
-
-	var nodes []value
-	var views []view
 	for _, r := range []*pointer{s.now, c.other} {
-		s.self = s.canonical(s.theory.Sort("Node"), s.run("Self", r))
-		nodes, views = append(nodes, s.self), append(views, s.view(r))
+		s.self = c.nodeOf(r)
 		s.given("IsWithinLimits", r)
 		s.given("Invariant", s.constants, r)
-		s.assumeLemmas(views[len(views)-1])
+		s.assumeLemmas(s.view(r))
 	}
-	// The model's ghosts are some relations for which the theorems hold.
+	// The other theorems speak of a majority, or follow from these.
+	c.hints[0] = c.apart(func() {
+		c.assumeTheorems(append([]string{"ElectionSafety", "CommittedStable"}, theoremsOfCommits...), s.now, c.other)
+		c.assumeHistory(s.now, c.other)
+	})
+	c.hints[2] = slices.Concat(c.hints[2], c.apart(func() { c.assumeTheorems([]string{"LogMatching"}, s.now, c.other) }))
+	return c
+}
+
+// apart returns what some code assumes, and takes that back.
+func (c *scene) apart(run func()) []*term {
+	known := len(c.assumed)
+	run()
+	more := slices.Clone(c.assumed[known:])
+	c.assumed = c.assumed[:known]
+	return more
+}
+
+func (c *scene) nodeOf(r *pointer) value { return c.canonical(c.theory.Sort("Node"), c.run("Self", r)) }
+
+// ghost returns the value of one of the model's ghosts, which is some relation for which the theorems hold.
+func (c *scene) ghost(name string, args tuple) value {
+	return function("ghost "+name, boolSort, c.leaves(args)...)
+}
+
+// assumeTheorems assumes some theorems for the replicas of one state, in each order.
+func (c *scene) assumeTheorems(names []string, replicas ...*pointer) {
+	var nodes []value
+	var views []view
+	for _, r := range replicas {
+		nodes, views = append(nodes, c.nodeOf(r)), append(views, c.view(r))
+	}
 	state := func(symbol *logic.Symbol, args []value) value {
 		i := 0
 		switch symbol.Class {
 		case logic.Ghost:
-			return function("ghost "+symbol.Name, boolSort, s.leaves(tuple(args))...)
+			return c.ghost(symbol.Name, args)
 		case logic.State:
 			i = slices.IndexFunc(nodes, func(node value) bool { return identical(node, args[0]) })
 		}
-		s.self = nodes[i]
+		c.self = nodes[i]
 		return views[i](symbol, args)
 	}
-	var theorems []*term
-	for _, name := range theoremsOfTwo {
-		theorem := s.theory.Fact(name)
+	for _, name := range names {
+		theorem := c.theory.Fact(name)
 		if theorem == nil {
-			s.refuse("the theorem " + name + ", which the model lacks")
+			c.refuse("the theorem " + name + ", which the model lacks")
 		}
 		for first := range nodes {
 			given := map[*logic.Var]value{}
 			for _, v := range theorem.Vars {
 				if v.Sort.Name == "Node" {
-					given[v] = nodes[(first+len(given))%2]
+					given[v] = nodes[(first+len(given))%len(nodes)]
 				}
 			}
-			theorems = append(theorems, s.holds(theorem, state, given))
+			c.assume(c.holds(theorem, state, given))
 		}
 	}
-	known := len(s.assumed)
-	isExposed := &native{func(args tuple) value { return state(s.theory.Symbol("exposed"), args) }}
-	s.given("History", isExposed, c.history, function("exposer", intSort))
-	s.given("Landmarks", s.now, c.other, c.history, c.anySnapshot())
-	history := slices.Clone(s.assumed[known:])
-	s.assumed = s.assumed[:known]
-	c.hints = [][]*term{nil, slices.Concat(history, theorems[:len(theorems)-len(nodes)]), slices.Concat(c.hints[1], theorems, s.details)}
-	return c
+}
+
+func (c *scene) assumeHistory(a, b *pointer) {
+	c.given("History", &native{func(args tuple) value { return c.ghost("exposed", args) }}, c.history, function("exposer", intSort))
+	c.given("Landmarks", a, b, c.history, c.anySnapshot())
 }
 
 // anyHistory returns a history in which a formula can read only the exposed records.
@@ -258,8 +287,7 @@ func (p *Program) obstacle(t *logic.Theory, f *formula) string {
 		s.freeze()
 		s.out, s.sends = s.got, yes
 		c := newScene(s, function("action", intSort))
-		s.now, c.history = readOnly(s.arbitrary(s.typeNamed("Replica"), "other")), s.anyHistory()
-		c.other = s.old
+		s.now, c.other = readOnly(s.arbitrary(s.typeNamed("Replica"), "other")), s.old
 		opaque = p.opaqueIn(c.goal(f))
 	})
 	if refusal, ok := errors.AsType[*Refusal](err); ok {

@@ -3,6 +3,7 @@ package symbolic
 import (
 	"fmt"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -38,8 +39,9 @@ func TestPinnedGuaranteesAreProved(t *testing.T) {
 	solver := z3(t)
 	for seed := range uint64(5) {
 		solver.Seed = seed + 1
-		got, _, err := guarantees(t, solver, Variant{}, "")
+		got, spent, err := guarantees(t, solver, Variant{}, "")
 		require.NoError(t, err)
+		t.Logf("seed %d: %v\n%s", solver.Seed, spent, got)
 		assert.NotRegexp(t, "lost|not proved", got, "seed %d", solver.Seed)
 		assert.GreaterOrEqual(t, strings.Count(got, " proved: "), len(meaning.PinnedGuarantees()))
 	}
@@ -112,4 +114,15 @@ func TestBrokenSolversProveNoGuarantee(t *testing.T) {
 	solver := logic.Solver{Name: "z3", Path: self, Timeout: time.Hour, Cache: t.TempDir()}
 	_, _, err = guarantees(t, solver, Variant{}, "Resign")
 	assert.ErrorContains(t, err, "z3 has exited")
+}
+
+// See theoremsOfCommits.
+func TestModelKeepsWhatIsExposed(t *testing.T) {
+	text, err := os.ReadFile(root(t) + "/docs/proofs/model.fol")
+	require.NoError(t, err)
+	updates := regexp.MustCompile(`set exposed\(.*`).FindAllString(string(text), -1)
+	require.Greater(t, len(updates), 1)
+	for _, update := range updates[1:] { // the first is that of the initial state
+		assert.Contains(t, update, ":= true")
+	}
 }
