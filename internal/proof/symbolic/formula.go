@@ -69,7 +69,7 @@ type scene struct {
 	// other is the second replica of any state, and history is a kraft.Ghost.
 	other, history *pointer
 	// hints has true statements, in the order in which they are given to the solver. It is lost if it gets all at once.
-	hints [][]*term
+	hints [2][]*term
 }
 
 func newScene(s *step, action *term) *scene {
@@ -87,7 +87,7 @@ func newScene(s *step, action *term) *scene {
 		}
 	}
 	s.natives[s.function("both")] = &native{func(args tuple) value { return apply(opBoth, boolSort, s.leaves(args)...) }}
-	return &scene{step: s, action: action, history: s.anyHistory(), hints: [][]*term{nil, {s.run("EagerTree").(*term)}, s.details}}
+	return &scene{step: s, action: action, history: s.anyHistory(), hints: [2][]*term{1: {s.run("EagerTree").(*term)}}}
 }
 
 // firstState returns the scene in which a replica begins.
@@ -135,7 +135,8 @@ func (p *Program) anyState(t *logic.Theory) *scene {
 		c.assumeTheorems(append([]string{"ElectionSafety", "CommittedStable"}, theoremsOfCommits...), s.now, c.other)
 		c.assumeHistory(s.now, c.other)
 	})
-	c.hints[2] = slices.Concat(c.hints[2], c.apart(func() { c.assumeTheorems([]string{"LogMatching"}, s.now, c.other) }))
+	slow := c.apart(func() { c.assumeTheorems([]string{"LogMatching"}, s.now, c.other) })
+	s.details = append(s.details, slow...)
 	return c
 }
 

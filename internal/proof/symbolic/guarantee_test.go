@@ -41,7 +41,7 @@ func TestPinnedGuaranteesAreProved(t *testing.T) {
 		solver.Seed = seed + 1
 		got, spent, err := guarantees(t, solver, Variant{}, "")
 		require.NoError(t, err)
-		t.Logf("seed %d: %v\n%s", solver.Seed, spent, got)
+		t.Logf("seed %d: %v", solver.Seed, spent)
 		assert.NotRegexp(t, "lost|not proved", got, "seed %d", solver.Seed)
 		assert.GreaterOrEqual(t, strings.Count(got, " proved: "), len(meaning.PinnedGuarantees()))
 	}
