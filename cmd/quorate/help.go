@@ -10,7 +10,9 @@ Validate a recorded run: quorate trace check compares each step of the nodes wit
   specification, and quorate history check tests that the clients saw a linearizable log.
 Measure fetches and commits: in a clone, run go test -run '^$' -bench Overview ./bench`},
 	"check": {About: `. Then remove each guard and effect
-in turn, to find those that no property depends on.`, Example: `  quorate check
+in turn, to find those that no property depends on.
+In a working copy that differs from the release, the plain command judges the edit instead.
+It runs the proof and the models, and ends with PROVED (0), HARMFUL (1) or OPEN (3).`, Example: `  quorate check
   quorate check -module election
   quorate check -mutate KAFKA-12619 -format html -o counterexample.html
   quorate check -model flush -drop-guard SendFetch.LogFlushed

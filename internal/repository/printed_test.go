@@ -21,6 +21,9 @@ var printedCommand = regexp.MustCompile("(?m)(?:^(?:\\$ )?|`)((?:make |go |rm |b
 // ownSteps lists the printed commands that .ci/run already runs as steps.
 var ownSteps = []string{"make check", "make test", "make simulate", "make prove"}
 
+// ofMakeCheck is the first step of make check. TestEditOfTheReadme runs it with an edit.
+const ofMakeCheck = "bin/quorate check"
+
 // findings has the commands that must exit with 1, each by a part of its text, with a part of its output.
 var findings = map[string]string{
 	"-drop-guard BecomeLeader.HasMajority": "counterexample to ElectionSafety",
@@ -40,7 +43,7 @@ func printedCommands(t *testing.T) (commands []string) {
 		matches := printedCommand.FindAllStringSubmatch(editSection.ReplaceAllString(string(text), ""), -1)
 		require.NotEmpty(t, matches, page)
 		for _, m := range matches {
-			if !slices.Contains(commands, m[1]) {
+			if !slices.Contains(commands, m[1]) && m[1] != ofMakeCheck {
 				commands = append(commands, m[1])
 			}
 		}
@@ -84,7 +87,7 @@ func TestEditOfTheReadme(t *testing.T) {
 	section := editSection.FindString(c.read("README.md"))
 	c.follow(section)
 	blocks := regexp.MustCompile("(?s)```text\n\\$ (.*?)\n(.*?)```").FindAllStringSubmatch(section, -1)
-	require.Len(t, blocks, 2)
+	require.Len(t, blocks, 1)
 	lineNumber := regexp.MustCompile(`\.go:\d+`)
 	for _, block := range blocks {
 		out := lineNumber.ReplaceAllString(c.fails(block[1]), ".go")
