@@ -52,10 +52,14 @@ func needOf(cmd *cobra.Command) *sourceNeed {
 	case "metadata check":
 		return &sourceNeed{places: []string{"spec/designs/leadership/"}}
 	}
-	if cmd.GroupID == command.GroupModels {
+	if isAboutModels(cmd) {
 		return &sourceNeed{mayBuild: true}
 	}
 	return nil
+}
+
+func isAboutModels(cmd *cobra.Command) bool {
+	return cmd.GroupID == command.GroupModels || cmd.HasParent() && isAboutModels(cmd.Parent())
 }
 
 // ensureCurrent lets a command go on if this program has the source that it needs. Otherwise a new build takes over, or the
@@ -69,7 +73,7 @@ func ensureCurrent(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	} else if wc == nil {
-		if cmd.GroupID == command.GroupModels {
+		if isAboutModels(cmd) {
 			fmt.Fprintf(cmd.ErrOrStderr(), "quorate: there is no working copy here, so the specification is this program's own: %s\n", version.OfProgram())
 		}
 		return nil
