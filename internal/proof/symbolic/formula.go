@@ -2,6 +2,7 @@ package symbolic
 
 import (
 	"errors"
+	"fmt"
 	"go/ast"
 	"go/types"
 	"slices"
@@ -70,6 +71,8 @@ type scene struct {
 	other, history *pointer
 	// hints has true statements, in the order in which they are given to the solver. It is lost if it gets all at once.
 	hints [2][]*term
+	// refused is the reason why the last formula could not be evaluated.
+	refused error
 }
 
 func newScene(s *step, action *term) *scene {
@@ -251,47 +254,54 @@ func (c *scene) holdsOf(f *formula, r *pointer) *term {
 	return holds
 }
 
-// evaluate returns the term that a formula is true, and does not panic or overflow.
-func (c *scene) evaluate(f *formula, given map[string]value) *term {
+// evaluate returns the term that a formula is true, and does not panic or overflow. Nothing is known of one that is refused.
+func (c *scene) evaluate(f *formula, given map[string]value) (holds *term) {
 	given["q"] = c.run("QuorumOf", c.constants, c.arbitrary(c.kraft.Scope().Lookup("Quorum").Type(), "any Quorum"))
 	var args tuple
 	for _, name := range f.params {
 		args = append(args, given[name])
 	}
-	c.work, c.goals, c.checking = 0, nil, false
-	c.call(f.Func, args) // which refuses the loops and calls that only an action may have
-	c.checking = true
-	holds := c.withoutFailures(as[*term](c.machine, c.call(f.Func, args)))
-	if c.checking = false; holds.free != 0 {
-		c.refuse("a search among snapshots that may panic or overflow")
+	c.work, c.goals = 0, nil
+	c.refused = c.try(func() {
+		c.call(f.Func, args) // which refuses the loops and calls that only an action may have
+		c.checking = true
+		if holds = c.withoutFailures(as[*term](c.machine, c.call(f.Func, args))); holds.free != 0 {
+			c.refuse("a search among snapshots that may panic or overflow")
+		}
+	})
+	if c.checking = false; c.refused != nil {
+		c.frame, c.quantifiers, c.serial = topFrame(), 0, c.serial+1
+		return function(fmt.Sprint("refused formula ", c.serial), boolSort)
 	}
 	return holds
 }
 
+// anyStep returns a scene in which all values are arbitrary. It only serves [scene.obstacle].
+func anyStep(s *step) *scene {
+	s.begin()
+	s.freeze()
+	s.now, s.out, s.sends = readOnly(s.arbitrary(s.typeNamed("Replica"), "other")), s.got, yes
+	c := newScene(s, function("action", intSort))
+	c.other = s.old
+	return c
+}
+
 // obstacle returns the reason why the proof cannot state a formula, or "".
-func (p *Program) obstacle(t *logic.Theory, f *formula) string {
+func (c *scene) obstacle(f *formula) string {
 	switch {
 	case f.has("replicas"):
 		return "it reads all replicas"
 	case f.has("g") && !f.isOfState():
 		return "it compares a step with the history"
 	}
-	ghost := p.kraft.Scope().Lookup("Ghost").Type()
-	for n := range ast.Preorder(p.decls[f.Func]) {
-		if e, ok := n.(*ast.SelectorExpr); ok && e.Sel.Name != "Exposed" && types.Identical(p.TypeOf(e.X), types.NewPointer(ghost)) {
+	ghost := c.kraft.Scope().Lookup("Ghost").Type()
+	for n := range ast.Preorder(c.decls[f.Func]) {
+		if e, ok := n.(*ast.SelectorExpr); ok && e.Sel.Name != "Exposed" && types.Identical(c.TypeOf(e.X), types.NewPointer(ghost)) {
 			return "it reads " + types.ExprString(e) + ", and the proof knows only g.Exposed"
 		}
 	}
-	s, opaque := newStep(p, t.Base()), ""
-	err := s.try(func() {
-		s.begin()
-		s.freeze()
-		s.out, s.sends = s.got, yes
-		c := newScene(s, function("action", intSort))
-		s.now, c.other = readOnly(s.arbitrary(s.typeNamed("Replica"), "other")), s.old
-		opaque = p.opaqueIn(c.goal(f))
-	})
-	if refusal, ok := errors.AsType[*Refusal](err); ok {
+	opaque := c.opaqueIn(c.goal(f))
+	if refusal, ok := errors.AsType[*Refusal](c.refused); ok {
 		return "the proof cannot read " + refusal.What + " (" + refusal.Position + ")"
 	}
 	if opaque != "" {
