@@ -47,7 +47,16 @@ func TestPinnedGuaranteesAreProved(t *testing.T) {
 	}
 }
 
+func TestFalseInvariantIsNotProved(t *testing.T) {
+	calm := add("invariants.go", "//spec:invariant Crash\nfunc calm(r *Replica) bool { return r.Role != Candidate }")
+	got, _, err := guarantees(t, z3(t), Variant{}, "BecomeCandidate", calm)
+	require.NoError(t, err)
+	assert.Contains(t, got, "calm not proved: BecomeCandidate may break it\n")
+	assert.NotContains(t, got, "(lost)")
+}
+
 func TestAuthorsGuarantees(t *testing.T) {
+	testlevel.Require(t, testlevel.Release)
 	edits := []planted.Edit{
 		sub("helpers.go", "//spec:helper\nfunc helpOfRedirects", "func helpOfRedirects"),
 		sub("invariants.go", "//spec:part VoteOnce\n", ""),
