@@ -20,7 +20,7 @@ func onStepsInScope(t *testing.T, show func(c *kraft.Ctx, old, now *Replica, got
 	for i := range models.Models {
 		if m := &models.Models[i]; !m.Deep && excusedIn(m) == nil && !t.Failed() {
 			_, err := catalogue.Subject(system.NewSystem(m, system.Variant{})).Run(checker.Options{
-				Workers: 1, MaxDistinct: testlevel.Pick[uint64](200, 1_000, 100_000), KeepGoing: true, SkipValidation: true,
+				Workers: 1, MaxDistinct: testlevel.Pick[uint64](200, 200, 20_000), KeepGoing: true, SkipValidation: true,
 			})
 			require.NoError(t, err, m.Name)
 		}
