@@ -42,6 +42,7 @@ func TestAPartIsExecutedAgainAfterAnyEditThatItReads(t *testing.T) {
 	s := newStep(p, theory.Base())
 	require.NoError(t, s.try(func() { s.refine(number(p.count("Action" + part))) }))
 	p.memo(solver, theory, part).remember(s.called, true)
+	assert.Equal(t, s.called, p.memo(solver, theory, part).recallCalled(new(bool)))
 	isKnown := func(p *Program, theory *logic.Theory, s logic.Solver, part string) bool {
 		return p.memo(s, theory, part).recall(new(bool))
 	}
@@ -105,6 +106,7 @@ func TestProverDigest(t *testing.T) {
 				"internal/proof/logic", "internal/shared/typecheck", // which are in proverSources
 				"spec",                    // whose list of files is in the digest, and whose checks apply at each load
 				"spec/kraft/system",       // for variants, of which nothing is kept
+				"internal/workcopy",       // for the names of functions, which are not kept
 				"internal/shared/charset", // whose result is in the digest of the model
 			}, strings.TrimPrefix(path, modulePrefix))
 		}
