@@ -64,7 +64,7 @@ func inWords(name string) string { return strings.ToLower(wordStart.ReplaceAllSt
 func testContracts(cmd *cobra.Command, wc *workcopy.Copy) command.Verdict {
 	log := cmd.ErrOrStderr()
 	fmt.Fprintln(log, "quorate: a contract or its Go has changed. Testing the contracts.")
-	const tests = "Contracts|AreInScope|TrialOnlyObserves"
+	const tests = "Contracts|AreInScope|TrialOnlyObserves|HistoryIsThatOfTheModel"
 	if err := wc.Go(command.Context(cmd), log, "test", "-vet=off", "-run", tests, "./internal/proof/meaning"); err != nil {
 		fmt.Fprintf(log, "quorate: the contracts have not passed their tests: %v\n", err)
 		return command.Limit

@@ -115,7 +115,7 @@ func (j *judgement) writeProved(w io.Writer) {
 		}
 	}
 	if unproved != nil {
-		writeFolded(w, "Only checked in models: %s.", strings.Join(unproved, ", "))
+		writeFolded(w, "Formulas of spec/kraft that were only checked in models: %s.", strings.Join(unproved, ", "))
 	}
 	if n := len(j.gate.Moved); n > 0 {
 		fmt.Fprintf(w, "The edit changes the reachable states, so %s moved. To keep it: %s check -update-pins\n", report.Plural(n, "pin"), commandFor(j.copy))

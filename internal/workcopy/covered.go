@@ -14,7 +14,7 @@ import (
 
 // contracts has the Go for which the proof has a contract, and the files of those contracts.
 func contracts() []string {
-	places := []string{"internal/proof/meaning/*contracts.go"}
+	places := []string{"internal/proof/meaning/*contracts.go", "internal/proof/meaning/guarantees.go", "spec/kraft/history.go"}
 	for _, pattern := range spec.ReviewedFiles() {
 		places = append(places, "spec/"+pattern)
 	}
