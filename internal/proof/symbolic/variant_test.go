@@ -45,7 +45,7 @@ func TestUnsafeMutationsFail(t *testing.T) {
 	for _, mu := range slices.Concat(unsafe, meaning.Mutations) {
 		if mu.ID == "KAFKA-10533" || testlevel.AtLeast(testlevel.Release) {
 			t.Run(mu.ID, func(t *testing.T) {
-				assert.NotEqual(t, string(Proved), proveVariant(t, Variant{Mutation: mu.ID}, mu.Action))
+				assert.Regexp(t, `^\S+ (fails|is refused): `, proveVariant(t, Variant{Mutation: mu.ID}, mu.Action))
 			})
 		}
 	}
