@@ -80,7 +80,7 @@ func (ss *Engine) contradicts(sc *group, r *kraft.Replica, m *event.Message, to 
 		if from := step.PipelinedFrom(m); from > 0 {
 			return len(m.Records) == 0 && m.Bytes == 0 && r.Log.End() > from
 		}
-		q := sc.Bag[step.IDOf(m).Other()]
+		q := sc.Bag.Get(step.IDOf(m).Other())
 		return q != nil && len(m.Records) == 0 && m.Bytes == 0 && m.Diverging == nil && m.Snapshot == (event.SnapshotID{}) && r.Log.End() > q.Msg.Offset
 	case event.FetchSnapshot:
 		return !m.Response && led || m.Response && m.Error == 0 && !stands

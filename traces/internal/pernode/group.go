@@ -112,7 +112,7 @@ func (ss *Engine) Take(n int) *global.Failure {
 	var next []*group
 	for _, s := range ss.list {
 		list := []*group{s}
-		if step.Receives(e) && s.Bag[step.IDOf(e.Recv)] == nil {
+		if step.Receives(e) && s.Bag.Get(step.IDOf(e.Recv)) == nil {
 			list = ss.withMessage(s, n)
 		}
 		for _, s := range list {
@@ -197,7 +197,8 @@ func (ss *Engine) withMessage(s *group, n int) []*group {
 		if len(effectGroups) > 1 || len(ss.list) > 1 {
 			c = s.clone()
 		}
-		c.nodes[from], c.Bag[id] = w.nodes, w.sent
+		c.nodes[from] = w.nodes
+		c.Bag.Set(id, w.sent)
 		list = append(list, c)
 	}
 	return list
@@ -317,7 +318,7 @@ func (ss *Engine) effectOf(s *group, n int, o *step.Outcome, e *event.Event, aft
 	}
 	if _, given := step.DigestOf(e); given {
 		t.note = step.DigestKeyOf(&after.replica.Log)
-		_, known := s.Digests[t.note]
+		_, known := s.Digests.Lookup(t.note)
 		t.notes = !known
 		if known {
 			t.note = step.DigestKey{}
@@ -329,18 +330,18 @@ func (ss *Engine) effectOf(s *group, n int, o *step.Outcome, e *event.Event, aft
 // applyEffect applies an event's effect to the shared data.
 func (ss *Engine) applyEffect(s *group, n int, e *event.Event, t *sharedEffect) {
 	if step.Receives(e) {
-		ss.queue.Handle(s.Bag, n, s.Bag[step.IDOf(e.Recv)], t.parked, true)
+		ss.queue.Handle(s.Bag, n, s.Bag.Get(step.IDOf(e.Recv)), t.parked, true)
 	}
 	if t.sent != nil {
 		m := &step.Sends(e)[0]
-		s.Bag[step.IDOf(m)] = t.sent
+		s.Bag.Set(step.IDOf(m), t.sent)
 		if m.Kind == event.FetchSnapshot && m.Response && m.Size > 0 && m.Bytes > 0 && m.Error == 0 {
 			s.Sizes[step.SizeOf{Node: n, Inc: e.Inc, Name: m.Snapshot}] = m.Size
 		}
 	}
 	if t.notes {
 		digest, _ := step.DigestOf(e)
-		s.Digests[t.note] = step.NotedDigest{Digest: digest, Node: ss.members.IDs[n], Line: ss.queue.Nodes[n].Source.Line()}
+		s.Digests.Set(t.note, step.NotedDigest{Digest: digest, Node: ss.members.IDs[n], Line: ss.queue.Nodes[n].Source.Line()})
 	}
 }
 
@@ -388,7 +389,7 @@ func (ss *Engine) fold() {
 	ss.ChooseRepresentative()
 	for n := range ss.members.IDs {
 		for _, id := range s.nodes[n].list[0].used {
-			delete(s.Bag, id)
+			s.Bag.Delete(id)
 		}
 		s.restart(ss.global.List[0], n)
 	}
@@ -435,7 +436,7 @@ func (ss *Engine) Sent(n int, _ bool) bool {
 		if ss.step.WasSent(s.Bag, want) {
 			return true
 		}
-		if s.Bag[id] != nil || from < 0 || !ss.queue.Unlogged[id] {
+		if s.Bag.Get(id) != nil || from < 0 || !ss.queue.Unlogged[id] {
 			continue
 		}
 		if from == ss.Untraced {

@@ -73,7 +73,7 @@ func (ss *Engine) ready(sc *group, s *reach, m *event.Message) *reach {
 		}
 	case m.Kind == event.Fetch && m.Error == 0 && s.r.Role == kraft.Leader:
 		need := max(m.HighWatermark, m.Offset+step.Count(m.Records))
-		if q := sc.Bag[step.IDOf(m).Other()]; q != nil && m.Bytes > 0 {
+		if q := sc.Bag.Get(step.IDOf(m).Other()); q != nil && m.Bytes > 0 {
 			need = max(need, int64(q.Msg.Offset)+1)
 		}
 		s = ss.grown(s, need)

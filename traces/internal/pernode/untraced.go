@@ -120,14 +120,14 @@ func (ss *Engine) assumeSent(s *group, n int) []*group {
 		return nil
 	}
 	l.Assumed, l.Unread = false, false
-	if q := s.Bag[step.IDOf(want).Other()]; q != nil && want.Response && want.Kind == event.BeginQuorumEpoch {
+	if q := s.Bag.Get(step.IDOf(want).Other()); q != nil && want.Response && want.Kind == event.BeginQuorumEpoch {
 		l.Read, l.Msg.Read = q.Read, q.Msg.Read
 	}
 	c := s
 	if len(ss.list) > 1 {
 		c = s.clone()
 	}
-	c.Bag[step.IDOf(want)] = l
+	c.Bag.Set(step.IDOf(want), l)
 	return []*group{c}
 }
 
@@ -187,7 +187,7 @@ func (ss *Engine) searchUntraced(sc *group, events int64) *reach {
 	for _, p := range ss.inbox(sc, n) {
 		sent := all.sent[p.id]
 		k := len(sent) - 1
-		for l := sc.Bag[p.id]; l != p.sentMsg; l = l.Next {
+		for l := sc.Bag.Get(p.id); l != p.sentMsg; l = l.Next {
 			k-- // prefer the latest state
 		}
 		if k >= 0 && sent[k].event <= events {

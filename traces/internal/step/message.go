@@ -160,10 +160,19 @@ type View struct {
 	Shared
 }
 
+// Bag has the messages that were sent.
+type Bag = Table[MessageID, *SentMessage]
+
+// Digests has the digests that events have reported for logs.
+type Digests = Table[DigestKey, NotedDigest]
+
+// NewDigests returns a table that knows only the digest of the empty log.
+func NewDigests() *Digests { return NewTable(map[DigestKey]NotedDigest{{}: {}}) }
+
 // Shared is the data that events produce and that later events of any node may use.
 type Shared struct {
-	Bag     map[MessageID]*SentMessage
-	Digests map[DigestKey]NotedDigest
+	Bag     *Bag
+	Digests *Digests
 	Sizes   map[SizeOf]int64 // the sizes that processes reported for their snapshots
 	// Keys numbers the key with which each node computes its digests. Those of different keys are noted apart.
 	Keys [kraft.MaxReplicas]uint16
@@ -189,7 +198,7 @@ func (s *Shared) Digest(n int, l *kraft.Log) (noted NotedDigest, known bool) {
 	if key == last.key && key.End > 0 {
 		return last.noted, true
 	}
-	noted, known = s.Digests[key]
+	noted, known = s.Digests.Lookup(key)
 	if known {
 		last.key, last.noted = key, noted
 	}
@@ -198,18 +207,22 @@ func (s *Shared) Digest(n int, l *kraft.Log) (noted NotedDigest, known bool) {
 
 // DropDigests deletes the digests of the nonempty logs that end before an offset.
 func (s *Shared) DropDigests(before kraft.Offset) {
-	maps.DeleteFunc(s.Digests, func(k DigestKey, _ NotedDigest) bool { return k.End < before && k.End > 0 })
+	for k := range s.Digests.All() {
+		if k.End < before && k.End > 0 {
+			s.Digests.Delete(k)
+		}
+	}
 	clear(s.last[:])
 }
 
 // Copy returns an independent copy.
 func (s *Shared) Copy() Shared {
-	return Shared{Bag: maps.Clone(s.Bag), Digests: maps.Clone(s.Digests), Sizes: maps.Clone(s.Sizes), Keys: s.Keys}
+	return Shared{Bag: s.Bag.Copy(), Digests: s.Digests.Copy(), Sizes: maps.Clone(s.Sizes), Keys: s.Keys}
 }
 
 // Same reports whether the messages and digests are equal, ignoring which events recorded them.
 func (s *Shared) Same(o *Shared) bool {
-	return maps.EqualFunc(s.Bag, o.Bag, SameMessage) && maps.EqualFunc(s.Digests, o.Digests, func(x, y NotedDigest) bool { return x.Digest == y.Digest })
+	return s.Bag.EqualFunc(o.Bag, SameMessage) && s.Digests.EqualFunc(o.Digests, func(x, y NotedDigest) bool { return x.Digest == y.Digest })
 }
 
 // SameReplica reports whether two replicas are in the same state.
