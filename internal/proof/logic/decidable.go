@@ -14,10 +14,10 @@ import (
 func (o Obligation) Decidable() error {
 	g := sortGraph{}
 	for _, f := range o.violation().formulas {
-		g.add(o.Fact, f, true, map[*Var][]*Sort{})
+		g.add(o.Fact, f, true, map[*Var][]*Var{})
 	}
 	for _, h := range o.hypotheses() {
-		g.add(h.fact, h.formula, true, map[*Var][]*Sort{})
+		g.add(h.fact, h.formula, true, map[*Var][]*Var{})
 	}
 	var shortest []edge
 	for _, s := range o.theory.Sorts {
@@ -41,7 +41,7 @@ const remedyOfCycle = `Remove all causes of one line. Give a fact explicit argum
 // An edge says that each value of one sort may give rise to a new term of another.
 type edge struct {
 	from, to *Sort
-	// The cause is a function or a quantifier in a fact, which mentions a variable.
+	// The cause is a function or a quantifier in a fact, which depends on a universally quantified variable.
 	fact     *Fact
 	cause    *expr
 	variable *Var
@@ -51,18 +51,18 @@ type edge struct {
 type sortGraph map[*Sort][]edge
 
 // add adds the edges of e, which is part of a fact and is asserted to be true or false. For each variable in scope,
-// sources has the sorts of the universally quantified variables that it depends on.
-func (g sortGraph) add(fact *Fact, e *expr, asserted bool, sources map[*Var][]*Sort) {
-	connect := func(to *Sort) (from []*Sort) {
+// sources has the universally quantified variables that it depends on.
+func (g sortGraph) add(fact *Fact, e *expr, asserted bool, sources map[*Var][]*Var) {
+	connect := func(to *Sort) (from []*Var) {
 		for _, v := range slices.SortedFunc(maps.Keys(sources), func(a, b *Var) int { return a.index - b.index }) {
 			if !e.mentions(v) {
 				continue
 			}
 			from = append(from, sources[v]...)
-			for _, s := range sources[v] {
-				if to.values == nil {
-					g[s] = append(g[s], edge{s, to, fact, e, v})
-				}
+		}
+		for _, v := range from {
+			if to.values == nil {
+				g[v.Sort] = append(g[v.Sort], edge{v.Sort, to, fact, e, v})
 			}
 		}
 		return from
@@ -71,7 +71,7 @@ func (g sortGraph) add(fact *Fact, e *expr, asserted bool, sources map[*Var][]*S
 	case opForall, opExists:
 		inner := maps.Clone(sources)
 		if (e.op == opForall) == asserted {
-			inner[e.v] = []*Sort{e.v.Sort}
+			inner[e.v] = []*Var{e.v}
 		} else {
 			inner[e.v] = connect(e.v.Sort)
 		}
@@ -118,10 +118,11 @@ func (g sortGraph) causes(like edge) (list []string) {
 		}
 		var cause string
 		if e.cause.op == opApply {
-			cause = fmt.Sprintf("%s of %s in %s", e.cause.symbol.Name, e.variable.Name, e.fact.Name)
+			cause = e.cause.symbol.Name
 		} else {
-			cause = fmt.Sprintf(`"%s %s" for each %s in %s`, operators[e.cause.op], e.cause.v.Name, e.variable.Name, e.fact.Name)
+			cause = fmt.Sprintf(`"%s %s"`, operators[e.cause.op], e.cause.v.Name)
 		}
+		cause += fmt.Sprintf(" for each %s in %s", e.variable.Name, e.fact.Name)
 		if !slices.Contains(list, cause) {
 			list = append(list, cause)
 		}

@@ -134,9 +134,9 @@ func TestCycleNamesItsFacts(t *testing.T) {
 		lemma K: true using Started, Sender`)
 	for lemma, want := range map[string]string{
 		"L": `sort Node depends on itself:
-  each Node may give a new Round: Node.round of v in Started
+  each Node may give a new Round: Node.round for each v in Started
   each Round may give a new Node: "exists v" for each r in Any`,
-		"K": "each Round may give a new Round: Msg.round of m in Sender\n",
+		"K": "each Round may give a new Round: Msg.round for each r in Sender\n",
 	} {
 		assert.ErrorContains(t, theory.Obligations(theory.Fact(lemma))[0].Decidable(), want)
 	}
