@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/checker/report"
 	"github.com/quorate/quorate/internal/workcopy"
 	"github.com/quorate/quorate/spec/audit"
+	"github.com/quorate/quorate/spec/kraft"
 )
 
 // lineWidth is the width at which lists of names are folded.
@@ -34,19 +35,28 @@ func writeFolded(w io.Writer, format string, args ...any) {
 	fmt.Fprintln(w, strings.Join(lines, "\n  "))
 }
 
-// writeLimits names what a whole proof has left out or taken for granted.
+// writeLimits says how far a whole proof of the Go reaches, and names what it has left out or taken for granted.
 func writeLimits(w io.Writer, p *proofPlan, actions actionsVerdict) {
+	fmt.Fprintf(w, "Proved of the Go, for up to %d replicas: election, commit and snapshot, in %d actions of spec/kraft.\n", kraft.MaxReplicas, actions.proved-actions.ofProcess)
+	fmt.Fprintf(w, "Proved of the Go, for one cluster and the logs that it can store: bootstrap and cluster-id, in %d actions of spec/composed.\n", actions.ofProcess)
+	fmt.Fprintln(w, "Not covered: a second cluster, and two nodes with one node id.")
 	actions.writeExclusions(&report.Printer{W: w})
 	for _, dir := range []string{"spec/bootstrap", "spec/clusterid"} {
 		steps := slices.DeleteFunc(p.program.StepsOf(dir), func(step string) bool { return actions.executed[dir+".Ctx."+step] })
 		writeFolded(w, "Not covered in %s, since no proved process takes them: %s.", dir, strings.Join(steps, ", "))
 	}
+	writeAssumptions(w, p)
+	writeTrusted(w, p.edit)
+}
+
+func writeAssumptions(w io.Writer, p *proofPlan) {
 	var assumed []string
 	for _, name := range p.program.Assumptions() {
-		assumed = append(assumed, inWords(name))
+		if p.unchanged.Fact(name) == nil { // a step may also assume theorems
+			assumed = append(assumed, inWords(name))
+		}
 	}
 	writeFolded(w, "Assumed, as docs/proofs/README.md explains: %s.", strings.Join(assumed, "; "))
-	writeTrusted(w, p.edit)
 }
 
 func writeTrusted(w io.Writer, edit *workcopy.Edit) {

@@ -81,8 +81,11 @@ func (j *judgement) bugs() (ids []string) {
 func (j *judgement) write(w io.Writer) command.Verdict {
 	if property, args := j.gate.Harm(); args != nil {
 		args = append(args, "-workers", "1") // which finds the same run each time
-		runModels(j.cmd.Context(), args, w, j.cmd.ErrOrStderr())
-		fmt.Fprintf(w, "\nHARMFUL: the run above violates %s. To repeat it: %s %s\n", property, commandFor(j.copy), strings.Join(args, " "))
+		run := "the run above"
+		if runModels(j.cmd.Context(), args, w, j.cmd.ErrOrStderr()) != int(command.Violated) { // such as after an interrupt
+			run = "a run, which was not printed,"
+		}
+		fmt.Fprintf(w, "\nHARMFUL: %s violates %s. To repeat it: %s %s\n", run, property, commandFor(j.copy), strings.Join(args, " "))
 		return command.Violated
 	}
 	if j.search.Tables != "" {
@@ -98,6 +101,7 @@ func (j *judgement) write(w io.Writer) command.Verdict {
 		j.writeProved(w)
 		return command.Holds
 	}
+	writeTrusted(w, j.edit)
 	writeFolded(w, "OPEN: %s", reason)
 	if searched := j.search.InVain; searched != nil {
 		writeFolded(w, "Searched in vain: %s.", strings.Join(searched, ", "))
@@ -118,7 +122,7 @@ func (j *judgement) writeProved(w io.Writer) {
 		writeFolded(w, "Formulas of spec/kraft that were only checked in models: %s.", strings.Join(unproved, ", "))
 	}
 	if n := len(j.gate.Moved); n > 0 {
-		fmt.Fprintf(w, "The edit changes the reachable states, so %s moved. To keep it: %s check -update-pins\n", report.Plural(n, "pin"), commandFor(j.copy))
+		fmt.Fprintf(w, "The edit changes the reachable states, so %s moved. To keep it, run bin/quorate check -update-pins in the root.\n", report.Plural(n, "pin"))
 	}
 	fmt.Fprintln(w, "\nPROVED: the theorems hold, and the models show progress.")
 }
@@ -133,12 +137,12 @@ func (j *judgement) whyOpen() (reason, next string) {
 	case !j.proof.passes():
 		return j.whyUnproved()
 	case j.search.Err != nil:
-		return fmt.Sprintf("the theorems hold, but a search stopped: %v.", j.search.Err), "correct that, and run the check again."
+		return fmt.Sprintf("the proof passes, but a search stopped: %v.", j.search.Err), "correct that, and run the check again."
 	case j.gate.Failures() > 0:
-		return "the theorems hold, but the models above do not show progress, or break a rule that restates a guard.",
+		return "the proof passes, but the models above do not show progress, or break a rule that restates a guard.",
 			"run one of them, as in " + program + " check -model NAME. Correct the action, or the model if the edit needs another."
 	case j.gate.Cut:
-		return "the theorems hold, but a limit ended the search of the models.", "run the check without that limit."
+		return "the proof passes, but a limit ended the search of the models.", "run the check without that limit."
 	case len(trusted) > 0:
 		return "the proof passes, but it trusts " + strings.Join(trusted, ", ") + ", which the edit changes.", review
 	case len(uncovered) > 0:

@@ -2,8 +2,6 @@ package main
 
 import (
 	"errors"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -61,11 +59,8 @@ func TestAnyDoubtLeavesAnEditOpen(t *testing.T) {
 
 func TestOpenVerdictSaysWhetherATheoremNeedsTheGuard(t *testing.T) {
 	testlevel.Require(t, testlevel.Merge)
-	z3 := filepath.Join("..", "..", symbolic.InstalledZ3)
-	if _, err := os.Stat(z3); err != nil {
-		t.Skip("it needs the z3 that make solver installs")
-	}
-	solver, err := logic.FindSolver(t.Context(), z3)
+	useInstalledZ3(t)
+	solver, err := logic.FindSolver(t.Context(), "z3")
 	require.NoError(t, err)
 	solver.Seed, solver.Timeout, solver.Cache = 1, logic.DefaultTimeout, logic.DefaultCache()
 	theory, err := kraftproof.WholeTheory()

@@ -31,7 +31,10 @@ type sourceNeed struct {
 
 var (
 	// prover is enough for a proof, which reads the specification and the model from the working copy.
-	prover = []string{"internal/proof/symbolic/", "internal/proof/logic/", "internal/proof/kraftproof/prove.go", "internal/shared/typecheck/"}
+	prover = []string{
+		"internal/proof/symbolic/", "internal/proof/logic/", "internal/proof/kraftproof/files.go", "internal/proof/kraftproof/prove.go",
+		"internal/shared/typecheck/", "internal/workcopy/", "cmd/quorate/", "spec/reviewed.go", "spec/internal/tables/",
+	}
 	// subjects has the rules by which recordings are judged.
 	subjects = []string{"spec/kraft/*.go", "spec/kraft/runner/", "spec/kraft/released/", "spec/bootstrap/*.go", "spec/clusterid/*.go", "spec/composed/*.go", "spec/*/values/"}
 )
@@ -74,7 +77,7 @@ func ensureCurrent(cmd *cobra.Command) error {
 		return err
 	} else if wc == nil {
 		if isAboutModels(cmd) {
-			fmt.Fprintf(cmd.ErrOrStderr(), "quorate: there is no working copy here, so the specification is this program's own: %s\n", version.OfProgram())
+			fmt.Fprintf(cmd.ErrOrStderr(), "quorate: there is no working copy here, so the specification is this program's own: %s\n", ownSpecification())
 		}
 		return nil
 	}
@@ -99,6 +102,18 @@ func ensureCurrent(cmd *cobra.Command) error {
 	}
 	fmt.Fprintf(cmd.ErrOrStderr(), "quorate: %s. Building it again.\n", changed)
 	return fmt.Errorf("%s: %w", changed, wc.Restart(cmd.Context(), cmd.ErrOrStderr(), "./cmd/quorate", newer))
+}
+
+// ownSpecification identifies the specification that is compiled in. Only a build without a commit needs to read it for that.
+func ownSpecification() string {
+	name := version.OfProgram()
+	if strings.Contains(name, " commit ") {
+		return name
+	}
+	if edit, err := workcopy.ReadEdit(root.Source, workcopy.Released); err == nil && len(edit.Changed) > 0 {
+		return name + ", with an edit of " + firstOf(edit.Files())
+	}
+	return name
 }
 
 // firstOf names the first of some files that is written by hand, and counts the others.

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	root "github.com/quorate/quorate"
+	"github.com/quorate/quorate/internal/proof/symbolic"
 	"github.com/quorate/quorate/internal/workcopy"
 )
 
@@ -22,6 +23,7 @@ func enterCopy(t *testing.T) {
 	edit, err := workcopy.ReadEdit(root.Source, nil)
 	require.NoError(t, err)
 	t.Chdir(dir)
+	require.NoError(t, os.RemoveAll("cmd")) // which only a build needs
 	require.NoError(t, os.MkdirAll(filepath.Dir(workcopy.ReleasedFile), 0o755))
 	require.NoError(t, os.WriteFile(workcopy.ReleasedFile, edit.Digests(), 0o644))
 }
@@ -54,6 +56,15 @@ func TestNoVerdictOnAnOlderSource(t *testing.T) {
 		code, _, stderr := quorate(strings.Fields(args)...)
 		assert.Equal(t, exitHolds, code, "%s: %s", args, stderr)
 	}
+
+	require.NoError(t, os.MkdirAll(filepath.Dir(symbolic.InstalledZ3), 0o755))
+	require.NoError(t, os.WriteFile(symbolic.InstalledZ3, []byte("#!/bin/sh\n: > ran\n"), 0o755))
+	quorate("prove", "snapshots")
+	assert.NoFileExists(t, "ran", "an installed program has run a file of the working copy")
+
+	appendTo(t, "spec/reviewed.go", "\nvar edited bool\n")
+	_, _, stderr = quorate("prove", "snapshots", "-list")
+	assert.Contains(t, stderr, "spec/reviewed.go changed", "its digests are compiled in")
 
 	appendTo(t, "spec/kraft/kip0.go", "package kraft\n\nfunc (c *Ctx) Nap(r *Replica) bool { return true }\n")
 	code, _, stderr = quorate("prove", "actions", "-list")

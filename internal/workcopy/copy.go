@@ -6,6 +6,7 @@ package workcopy
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -49,13 +50,14 @@ func (c *Copy) Files() fs.FS { return os.DirFS(c.Root) }
 
 // Newer returns the files of the copy that differ from those with which a program was built, including new and deleted ones.
 // It looks only at the directories of built: code in another directory matters only if a file in one of those imports it.
+// A copy without the folder cmd does not differ in that.
 func (c *Copy) Newer(built fs.FS) (names []string, err error) {
 	now := c.Files()
 	err = fs.WalkDir(built, ".", func(dir string, d fs.DirEntry, err error) error {
 		if err != nil || !d.IsDir() {
 			return err
 		}
-		if isIgnored(dir) {
+		if _, err := fs.Stat(now, dir); isIgnored(dir) || errors.Is(err, fs.ErrNotExist) && IsBelow(dir+"/", "cmd/") {
 			return fs.SkipDir
 		}
 		old := sourcesIn(built, dir)

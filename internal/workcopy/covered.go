@@ -5,7 +5,6 @@ package workcopy
 import (
 	"go/ast"
 	"go/types"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -25,14 +24,14 @@ func contracts() []string {
 var trusted = []string{
 	"docs/proofs/", "internal/proof/meaning/", "spec/reviewed.go",
 	"internal/proof/logic/", "internal/proof/symbolic/", "internal/shared/typecheck/",
-	"internal/proof/kraftproof/prove.go", "internal/proof/kraftproof/theory.go",
+	"internal/proof/kraftproof/files.go", "internal/proof/kraftproof/prove.go", "internal/proof/kraftproof/theory.go",
 }
 
 // checked has the exceptions: the solver checks all that these files say.
 var checked = []string{
 	"docs/proofs/local.fol", "docs/proofs/mutations.fol", "docs/proofs/files.go",
 	"internal/proof/meaning/*explain.go", "internal/proof/meaning/*invariants.go", "internal/proof/meaning/mutations.go",
-	"internal/proof/meaning/pinned.go",
+	"internal/proof/meaning/lemmas.go", "internal/proof/meaning/pinned.go",
 }
 
 // judges has the places in spec that take no step: models, pins, properties, wording and the checks of those.
@@ -62,25 +61,52 @@ func (e *Edit) ChangesModel() bool {
 	return slices.ContainsFunc(e.Files(), func(name string) bool { return IsBelow(name, "docs/proofs/*.fol") })
 }
 
+// partlyCovered has the files of the protocol in which a declaration may serve only steps that the proof does not cover.
+// beyondScope has those about a second cluster and a shared node id, which the proof executes with both switched off.
+var (
+	partlyCovered = []string{"spec/bootstrap/*.go", "spec/clusterid/*.go"}
+	beyondScope   = []string{"spec/composed/othercluster.go", "spec/composed/sharedid.go"}
+)
+
 // Uncovered returns the changes of the specification that may alter a step, and that a proof has not read. executed has the
 // [Unit.ID] of each function that it has executed. Trusted files are left to [Edit.Trusted].
-func (e *Edit) Uncovered(executed map[string]bool) (units []Unit) {
+func (e *Edit) Uncovered(executed map[string]bool) []Unit {
 	inSteps := e.inSteps()
-	for _, u := range e.Changed {
+	isUncovered := func(u Unit) bool {
 		switch {
 		case !IsBelow(u.File, "spec/") || isTrusted(u.File):
+			return false
+		case IsBelow(u.File, beyondScope...):
+			return true
+		case e.constantRules[u]:
+			return !e.isMentioned(u.Function, executed)
 		case u.Function != "":
-			if inSteps[u] && !executed[u.ID()] {
-				units = append(units, u)
-			}
-		case !IsBelow(u.File, judges...) && !isOfProtocol(u.File): // the proof reads all declarations of the protocol
-			units = append(units, u)
+			return inSteps[u] && !executed[u.ID()]
 		}
+		return !IsBelow(u.File, judges...) && (!isOfProtocol(u.File) || IsBelow(u.File, partlyCovered...))
 	}
-	return units
+	return slices.DeleteFunc(slices.Clone(e.Changed), func(u Unit) bool { return !isUncovered(u) })
 }
 
-var formula = regexp.MustCompile(`^//spec:(invariant|always|part|goal|helper)\b`)
+// isMentioned reports whether an executed function reads a rule, as Rules.NAME.
+func (e *Edit) isMentioned(rule string, executed map[string]bool) bool {
+	for u, f := range e.functions {
+		for n := range ast.Preorder(f) {
+			if s, ok := n.(*ast.SelectorExpr); ok && strings.EqualFold(s.Sel.Name, rule) && strings.HasSuffix(types.ExprString(s.X), "Rules") && executed[u.ID()] {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// hasDirective reports whether a comment has one of some directives, such as "rule" for //spec:rule.
+func hasDirective(doc *ast.CommentGroup, names ...string) bool {
+	return doc != nil && slices.ContainsFunc(doc.List, func(c *ast.Comment) bool {
+		d, ok := ast.ParseDirective(c.Slash, c.Text)
+		return ok && d.Tool == "spec" && slices.Contains(names, d.Name)
+	})
+}
 
 // inSteps returns the functions that may run in a step. It begins with all but the judges, the formulas and the helpers, and
 // follows names, without regard to types. So it errs towards too many.
@@ -89,8 +115,8 @@ func (e *Edit) inSteps() map[Unit]bool {
 	users := e.users()
 	var queue []Unit
 	for u, f := range e.functions {
-		isFormula := f.Doc != nil && slices.ContainsFunc(f.Doc.List, func(c *ast.Comment) bool { return formula.MatchString(c.Text) })
-		isHelper := !f.Name.IsExported() && len(users[u]) > 0
+		isFormula := hasDirective(f.Doc, "invariant", "always", "part", "goal", "helper")
+		isHelper := !f.Name.IsExported() && len(users[u]) > 0 && !hasDirective(f.Doc, "rule")
 		if !IsBelow(u.File, judges...) && !isFormula && !isHelper {
 			found[u], queue = true, append(queue, u)
 		}

@@ -5,6 +5,7 @@ package workcopy
 import (
 	"bytes"
 	"crypto/sha256"
+	_ "embed"
 	"fmt"
 	"go/ast"
 	"go/parser"
@@ -22,6 +23,11 @@ import (
 // ReleasedFile has a line for each unit of the release: its digest, its file, and the name of its function if it is one.
 const ReleasedFile = "internal/workcopy/released.txt"
 
+// Released is that file as it was when the program was built.
+//
+//go:embed released.txt
+var Released []byte
+
 // recorded has the directories whose files are compared.
 var recorded = []string{"spec", "docs/proofs", "internal/proof", "internal/shared/typecheck"}
 
@@ -30,7 +36,7 @@ var protocol = []string{"spec/kraft", "spec/kraft/runner", "spec/bootstrap", "sp
 
 func isOfProtocol(file string) bool { return slices.Contains(protocol, path.Dir(file)) }
 
-// A Unit is a function of the protocol, or else the rest of a file.
+// A Unit is a function of the protocol, a rule that is a constant, or else the rest of a file.
 type Unit struct {
 	// Function is empty, a name, or Type.Method.
 	File, Function string
@@ -55,13 +61,14 @@ type Edit struct {
 	// Changed has the units that differ, are new or were deleted, in order. It is empty if the source is the release's.
 	Changed []Unit
 
-	digests   map[Unit]string
-	functions map[Unit]*ast.FuncDecl
+	digests       map[Unit]string
+	functions     map[Unit]*ast.FuncDecl
+	constantRules map[Unit]bool
 }
 
 // ReadEdit compares a source with the digests of a release.
 func ReadEdit(source fs.FS, released []byte) (*Edit, error) {
-	e := &Edit{digests: map[Unit]string{}, functions: map[Unit]*ast.FuncDecl{}}
+	e := &Edit{digests: map[Unit]string{}, functions: map[Unit]*ast.FuncDecl{}, constantRules: map[Unit]bool{}}
 	for _, root := range recorded {
 		if err := e.readTree(source, root); err != nil {
 			return nil, err
@@ -153,15 +160,23 @@ func (e *Edit) readFile(source fs.FS, name string) error {
 	var rest []byte
 	done := 0
 	for _, d := range file.Decls {
-		if f, ok := d.(*ast.FuncDecl); ok {
-			start, end := int(f.Pos()-file.FileStart), int(f.End()-file.FileStart)
-			if f.Doc != nil {
-				start = int(f.Doc.Pos() - file.FileStart)
+		u, from := Unit{File: name}, d.Pos()
+		switch d := d.(type) {
+		case *ast.FuncDecl:
+			u.Function = FunctionName(d)
+			if e.functions[u] = d; d.Doc != nil {
+				from = d.Doc.Pos()
 			}
-			u := Unit{name, FunctionName(f)}
-			e.digests[u], e.functions[u] = digest(text[start:end]), f
-			rest, done = append(rest, text[done:start]...), end
+		case *ast.GenDecl:
+			if d.Tok != token.CONST || len(d.Specs) != 1 || !hasDirective(d.Doc, "rule") {
+				continue
+			}
+			u.Function, from = d.Specs[0].(*ast.ValueSpec).Names[0].Name, d.Doc.Pos()
+			e.constantRules[u] = true
 		}
+		start, end := int(from-file.FileStart), int(d.End()-file.FileStart)
+		e.digests[u] = digest(text[start:end])
+		rest, done = append(rest, text[done:start]...), end
 	}
 	e.digests[Unit{File: name}] = digest(append(rest, text[done:]...))
 	return nil

@@ -48,7 +48,7 @@ func TestEditsOfTheRealSource(t *testing.T) {
 	unedited, err := ReadEdit(source, nil)
 	require.NoError(t, err)
 	released := unedited.Digests()
-	executed := map[string]bool{"spec/kraft.mayExpose": true}
+	executed := map[string]bool{"spec/kraft.mayExpose": true, "spec/clusterid.Ctx.VotesWithoutID": true}
 
 	const end = "" // as the old text, it appends the new one
 	for name, row := range map[string]struct {
@@ -65,6 +65,12 @@ func TestEditsOfTheRealSource(t *testing.T) {
 		"a step that no process takes": {
 			file: "spec/bootstrap/activation.go", old: "TakeSnapshot(c *Controller) bool {", new: "TakeSnapshot(c *Controller) bool {\nc.Up = Yes",
 			changed: "TakeSnapshot in spec/bootstrap/activation.go", uncovered: "TakeSnapshot in spec/bootstrap/activation.go",
+		},
+		"a constant that only such steps read": {
+			file: "spec/clusterid/node.go", old: "const locks = ", new: "const locks = !", changed: "locks in spec/clusterid/node.go", uncovered: "locks in spec/clusterid/node.go",
+		},
+		"a constant that the proof reads": {
+			file: "spec/clusterid/scan.go", old: "const staticMayDiscover = ", new: "const staticMayDiscover = !", changed: "staticMayDiscover in spec/clusterid/scan.go",
 		},
 		"a formula and its helper": {
 			file: "spec/kraft/commit.go", old: end, new: "//spec:invariant\nfunc own(r *Replica) bool { return ownPart(r) }\nfunc ownPart(r *Replica) bool { return true }",
@@ -123,7 +129,7 @@ func join(units []Unit) string {
 func TestEachPlaceExists(t *testing.T) {
 	edit, err := ReadEdit(os.DirFS("../.."), nil)
 	require.NoError(t, err)
-	for _, list := range [][]string{contracts(), trusted, checked, judges} {
+	for _, list := range [][]string{contracts(), trusted, checked, judges, partlyCovered, beyondScope} {
 		for _, place := range list {
 			found := false
 			for _, name := range edit.Files() {
