@@ -104,7 +104,7 @@ func (j *judgement) write(w io.Writer) command.Verdict {
 	writeTrusted(w, j.edit)
 	writeFolded(w, "OPEN: %s", reason)
 	if searched := j.search.InVain; searched != nil {
-		writeFolded(w, "Searched in vain: %s.", strings.Join(searched, ", "))
+		writeFolded(w, "Searched in vain: %s.", strings.Join(searched, "; "))
 	}
 	writeFolded(w, "Next: %s", next)
 	return command.Limit

@@ -85,5 +85,5 @@ func TestSearchBeginsWithTheBugsOfTheGuard(t *testing.T) {
 func TestBudgetThatIsNeverSpent(t *testing.T) {
 	code, stdout, _ := quorate("check", "-model", "election", "-set", "epochs=1", "-set", "silent=Fetch", "-set", "removes=1")
 	assert.Equal(t, exitViolated, code)
-	assert.Contains(t, stdout, "RemoveVoter is never taken, although the model has removes=1")
+	assert.Contains(t, stdout, "RemoveVoter is never taken, although the budget of voters removed is 1")
 }

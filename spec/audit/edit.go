@@ -48,7 +48,7 @@ func SearchEdit(g *gate.Gate, e Edit) *Search {
 	for _, m := range modules {
 		s.part("the models of "+m.Name, func() error { return g.Models(m, "Models of "+m.Name, "") })
 	}
-	s.part("the models of liveness", func() error { return g.InTheEnd(modules, false) })
+	s.part("liveness", func() error { return g.InTheEnd(modules, false) })
 	s.part("the swarms and their long walks", func() error { return g.Swarms(modules) })
 	return s
 }
@@ -93,11 +93,21 @@ func (s *Search) part(title string, run func() error) {
 	case g.Cut:
 		result = "limit reached"
 	default:
-		s.InVain = append(s.InVain, title)
+		s.noteInVain(title)
 	}
 	if g.Brief {
 		fmt.Fprintf(out, "%5.1f s  %s\n", time.Since(began).Seconds(), result)
 	}
+}
+
+// noteInVain lists a part. "the models of a" and "the models of b" become "the models of a, b".
+func (s *Search) noteInVain(title string) {
+	kind, subject, _ := strings.Cut(title, " of ")
+	if last := len(s.InVain) - 1; last >= 0 && strings.HasPrefix(s.InVain[last], kind+" of ") {
+		s.InVain[last] += ", " + subject
+		return
+	}
+	s.InVain = append(s.InVain, title)
 }
 
 // modules returns the specifications, beginning with the edited ones.
