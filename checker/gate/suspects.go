@@ -5,6 +5,7 @@ package gate
 import (
 	"cmp"
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/checker"
@@ -30,8 +31,9 @@ func (g *Gate) noteHarm(property, command, flags string) {
 // maxSuspectGrowth limits the search of a suspect to a multiple of its pinned states. An edit may give a model no end.
 const maxSuspectGrowth = 20
 
-// Suspects searches models in turn for a violated outcome, until one has it. It ignores pins and goals.
-func (g *Gate) Suspects(cases []*Case) error {
+// Suspects searches models in turn for a violated outcome, until one has it. It ignores pins and goals. If that model
+// also violates one of the gravest properties, a little later, that is the harm.
+func (g *Gate) Suspects(cases []*Case, gravest []string) error {
 	for _, c := range cases {
 		run, err := c.New(module.Variant{})
 		if err != nil {
@@ -49,7 +51,7 @@ func (g *Gate) Suspects(cases []*Case) error {
 			return c.Named(err)
 		}
 		if len(res.Violations) > 0 {
-			g.recordHarm(&Harm{Case: c, Result: res})
+			g.recordHarm(&Harm{Case: c, Result: graver(c, res, gravest, search)})
 			return nil
 		}
 		if res.LimitedBy == "canceled" {
@@ -58,6 +60,21 @@ func (g *Gate) Suspects(cases []*Case) error {
 		}
 	}
 	return nil
+}
+
+// graver returns a run of c that violates one of the gravest properties, or else the run that is known.
+func graver(c *Case, known *checker.Result, gravest []string, search checker.Options) *checker.Result {
+	search.MaxDistinct = maxHarmStatesPerModel
+	search.Properties = slices.DeleteFunc(search.Properties, func(name string) bool { return !slices.Contains(gravest, name) })
+	if len(search.Properties) == 0 || slices.Contains(gravest, known.Violations[0].Property) {
+		return known
+	}
+	if run, err := c.New(module.Variant{}); err == nil {
+		if res, err := run.Run(search); err == nil && len(res.Violations) > 0 {
+			return res
+		}
+	}
+	return known
 }
 
 // SuspectWalks takes more long walks of a module than a check does, until one violates an outcome.

@@ -50,7 +50,9 @@ func judgeEdit(cmd *cobra.Command, g *gate.Gate) (isJudged bool, err error) {
 		fmt.Fprintf(cmd.ErrOrStderr(), "quorate: %v\n", err)
 		j.proof = &proofOutcome{verdict: command.Limit}
 	}
-	j.search = audit.SearchEdit(g, audit.Edit{Files: j.edit.Files(), IsSuspect: !j.proof.passes(), Bugs: j.bugs(), Actions: j.edit.Callers()})
+	j.search = audit.SearchEdit(g, audit.Edit{
+		Files: j.edit.Files(), Reaches: j.edit.Reaches, IsSuspect: !j.proof.passes(), Bugs: j.bugs(), Actions: j.edit.Callers(),
+	})
 	fmt.Fprintln(g.Out)
 	return true, j.write(g.Out).Err()
 }

@@ -64,11 +64,13 @@ type Edit struct {
 	digests       map[Unit]string
 	functions     map[Unit]*ast.FuncDecl
 	constantRules map[Unit]bool
+	// imports has the directories of the module that each directory imports.
+	imports map[string][]string
 }
 
 // ReadEdit compares a source with the digests of a release.
 func ReadEdit(source fs.FS, released []byte) (*Edit, error) {
-	e := &Edit{digests: map[Unit]string{}, functions: map[Unit]*ast.FuncDecl{}, constantRules: map[Unit]bool{}}
+	e := &Edit{digests: map[Unit]string{}, functions: map[Unit]*ast.FuncDecl{}, constantRules: map[Unit]bool{}, imports: map[string][]string{}}
 	for _, root := range recorded {
 		if err := e.readTree(source, root); err != nil {
 			return nil, err
@@ -114,6 +116,19 @@ func (e *Edit) Files() (names []string) {
 	return slices.Compact(names)
 }
 
+// Reaches reports whether a package in or below a directory is changed, or imports one that is, however indirectly.
+func (e *Edit) Reaches(dir string) bool {
+	dirs := slices.DeleteFunc(slices.Collect(maps.Keys(e.imports)), func(other string) bool { return !IsBelow(other+"/", dir+"/") })
+	for i := 0; i < len(dirs); i++ {
+		for _, imported := range e.imports[dirs[i]] {
+			if !slices.Contains(dirs, imported) {
+				dirs = append(dirs, imported)
+			}
+		}
+	}
+	return slices.ContainsFunc(e.Files(), func(file string) bool { return IsBelow(file, dir+"/") || slices.Contains(dirs, path.Dir(file)) })
+}
+
 func inOrder[V any](units map[Unit]V) []Unit {
 	return slices.SortedFunc(maps.Keys(units), func(a, b Unit) int { return strings.Compare(a.File+" "+a.Function, b.File+" "+b.Function) })
 }
@@ -145,6 +160,10 @@ func (e *Edit) readFile(source fs.FS, name string) error {
 	text, err := fs.ReadFile(source, name)
 	if err != nil {
 		return err
+	}
+	for _, after := range bytes.Split(text, []byte(`"github.com/quorate/quorate/`))[1:] { // another such string does no harm
+		dir, _, _ := bytes.Cut(after, []byte(`"`))
+		e.imports[path.Dir(name)] = append(e.imports[path.Dir(name)], string(dir))
 	}
 	if bytes.Contains(text, []byte("// go generate writes")) {
 		text = generatedFields.ReplaceAll(text, []byte("}"))

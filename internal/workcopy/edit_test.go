@@ -106,6 +106,8 @@ func TestEditsOfTheRealSource(t *testing.T) {
 			assert.Equal(t, row.file == "spec/kraft/runner/trial.go", edit.ChangesContracts())
 			assert.Equal(t, row.file == "docs/proofs/model.fol", edit.ChangesModel())
 			if name == "a rule" {
+				assert.True(t, edit.Reaches("spec/kraft") && edit.Reaches("spec/composed") && edit.Reaches("spec/timers"))
+				assert.False(t, edit.Reaches("spec/bootstrap") || edit.Reaches("spec/kafkasql"))
 				assert.Subset(t, edit.Callers(), []string{"mayExpose", "Flush", "HandleFetchRequest"})
 				assert.NotContains(t, edit.Callers(), "SendFetch")
 			}

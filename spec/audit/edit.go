@@ -17,10 +17,12 @@ import (
 	"github.com/quorate/quorate/spec/kraft/models"
 )
 
-// Edit says where to look first. It changes the order of a search, and no verdict.
+// Edit says where to search.
 type Edit struct {
 	// Files has the edited files, from the root of the module.
 	Files []string
+	// Reaches reports whether they can change the packages below a directory.
+	Reaches func(dir string) bool
 	// IsSuspect is set if the proof has not passed.
 	IsSuspect bool
 	// Bugs has the known bugs that weaken the guard which the proof lacks. Actions has the edited functions and their callers.
@@ -38,7 +40,7 @@ type Search struct {
 	gate *gate.Gate
 }
 
-// SearchEdit checks the models, the liveness and the swarms of all specifications, until a run violates an outcome. For a
+// SearchEdit checks the models, the liveness and the swarms of each specification that an edit can change, until a run violates an outcome. For a
 // suspect edit it begins with the models that are known to need what was edited, and with long walks.
 func SearchEdit(g *gate.Gate, e Edit) *Search {
 	s, modules := &Search{gate: g}, e.modules()
@@ -53,13 +55,16 @@ func SearchEdit(g *gate.Gate, e Edit) *Search {
 	return s
 }
 
+// gravest has the properties whose violation needs no explanation: two leaders, a lost or different record, and a stale read.
+var gravest = []string{"ElectionSafety", "CommittedStable", "StateMachineSafety", "LinearizableRead"}
+
 func (s *Search) suspects(e Edit, modules []*module.Module) {
 	var likely []*gate.Case
 	for _, m := range modules {
 		likely = append(likely, e.suspectsIn(m)...)
 	}
 	if likely != nil {
-		s.part(report.Plural(len(likely), "model")+" known to need the edited rules", func() error { return s.gate.Suspects(likely) })
+		s.part(report.Plural(len(likely), "model")+" known to need the edited rules", func() error { return s.gate.Suspects(likely, gravest) })
 	}
 	for _, m := range modules {
 		if m.Walks != nil {
@@ -110,19 +115,29 @@ func (s *Search) noteInVain(title string) {
 	s.InVain = append(s.InVain, title)
 }
 
-// modules returns the specifications, beginning with the edited ones.
+// modules returns the edited specifications, and then those that import them. A file that belongs to none, such as one of
+// the long walks, may change any.
 func (e Edit) modules() []*module.Module {
-	var edited, others []*module.Module
+	var edited, importing []*module.Module
+	isShared := slices.ContainsFunc(e.Files, func(file string) bool {
+		return !slices.ContainsFunc(Specifications, func(m *module.Module) bool { return isOf(m, file) })
+	})
 	for _, m := range Specifications {
-		dir := strings.TrimSuffix(strings.TrimSuffix(path.Dir(m.Pinned), "/system"), "/models")
-		if slices.ContainsFunc(e.Files, func(file string) bool { return strings.HasPrefix(file, dir+"/") }) {
+		if slices.ContainsFunc(e.Files, func(file string) bool { return isOf(m, file) }) {
 			edited = append(edited, m)
-		} else {
-			others = append(others, m)
+		} else if isShared || e.Reaches(dirOf(m)) {
+			importing = append(importing, m)
 		}
 	}
-	return append(edited, others...)
+	return append(edited, importing...)
 }
+
+// dirOf returns the directory that has all packages of a specification, such as spec/kraft.
+func dirOf(m *module.Module) string {
+	return strings.TrimSuffix(strings.TrimSuffix(path.Dir(m.Pinned), "/system"), "/models")
+}
+
+func isOf(m *module.Module, file string) bool { return strings.HasPrefix(file, dirOf(m)+"/") }
 
 // mostSuspects limits the models of one module that are searched because of an action. A helper may have many callers.
 const mostSuspects = 12
