@@ -2,8 +2,6 @@ package main
 
 import (
 	"errors"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -61,11 +59,8 @@ func TestAnyDoubtLeavesAnEditOpen(t *testing.T) {
 
 func TestOpenVerdictSaysWhetherATheoremNeedsTheGuard(t *testing.T) {
 	testlevel.Require(t, testlevel.Merge)
-	z3 := filepath.Join("..", "..", symbolic.InstalledZ3)
-	if _, err := os.Stat(z3); err != nil {
-		t.Skip("it needs the z3 that make solver installs")
-	}
-	solver, err := logic.FindSolver(t.Context(), z3)
+	useInstalledZ3(t)
+	solver, err := logic.FindSolver(t.Context(), "z3")
 	require.NoError(t, err)
 	solver.Seed, solver.Timeout, solver.Cache = 1, logic.DefaultTimeout, logic.DefaultCache()
 	theory, err := kraftproof.WholeTheory()
@@ -90,5 +85,5 @@ func TestSearchBeginsWithTheBugsOfTheGuard(t *testing.T) {
 func TestBudgetThatIsNeverSpent(t *testing.T) {
 	code, stdout, _ := quorate("check", "-model", "election", "-set", "epochs=1", "-set", "silent=Fetch", "-set", "removes=1")
 	assert.Equal(t, exitViolated, code)
-	assert.Contains(t, stdout, "RemoveVoter is never taken, although the model has removes=1")
+	assert.Contains(t, stdout, "RemoveVoter is never taken, although the budget of voters removed is 1")
 }

@@ -5,6 +5,7 @@ package workcopy
 import (
 	"bytes"
 	"crypto/sha256"
+	_ "embed"
 	"fmt"
 	"go/ast"
 	"go/parser"
@@ -22,6 +23,11 @@ import (
 // ReleasedFile has a line for each unit of the release: its digest, its file, and the name of its function if it is one.
 const ReleasedFile = "internal/workcopy/released.txt"
 
+// Released is that file as it was when the program was built.
+//
+//go:embed released.txt
+var Released []byte
+
 // recorded has the directories whose files are compared.
 var recorded = []string{"spec", "docs/proofs", "internal/proof", "internal/shared/typecheck"}
 
@@ -30,7 +36,7 @@ var protocol = []string{"spec/kraft", "spec/kraft/runner", "spec/bootstrap", "sp
 
 func isOfProtocol(file string) bool { return slices.Contains(protocol, path.Dir(file)) }
 
-// A Unit is a function of the protocol, or else the rest of a file.
+// A Unit is a function of the protocol, a rule that is a constant, or else the rest of a file.
 type Unit struct {
 	// Function is empty, a name, or Type.Method.
 	File, Function string
@@ -55,13 +61,16 @@ type Edit struct {
 	// Changed has the units that differ, are new or were deleted, in order. It is empty if the source is the release's.
 	Changed []Unit
 
-	digests   map[Unit]string
-	functions map[Unit]*ast.FuncDecl
+	digests       map[Unit]string
+	functions     map[Unit]*ast.FuncDecl
+	constantRules map[Unit]bool
+	// imports has the directories of the module that each directory imports.
+	imports map[string][]string
 }
 
 // ReadEdit compares a source with the digests of a release.
 func ReadEdit(source fs.FS, released []byte) (*Edit, error) {
-	e := &Edit{digests: map[Unit]string{}, functions: map[Unit]*ast.FuncDecl{}}
+	e := &Edit{digests: map[Unit]string{}, functions: map[Unit]*ast.FuncDecl{}, constantRules: map[Unit]bool{}, imports: map[string][]string{}}
 	for _, root := range recorded {
 		if err := e.readTree(source, root); err != nil {
 			return nil, err
@@ -107,6 +116,19 @@ func (e *Edit) Files() (names []string) {
 	return slices.Compact(names)
 }
 
+// Reaches reports whether a package in or below a directory is changed, or imports one that is, however indirectly.
+func (e *Edit) Reaches(dir string) bool {
+	dirs := slices.DeleteFunc(slices.Collect(maps.Keys(e.imports)), func(other string) bool { return !IsBelow(other+"/", dir+"/") })
+	for i := 0; i < len(dirs); i++ {
+		for _, imported := range e.imports[dirs[i]] {
+			if !slices.Contains(dirs, imported) {
+				dirs = append(dirs, imported)
+			}
+		}
+	}
+	return slices.ContainsFunc(e.Files(), func(file string) bool { return IsBelow(file, dir+"/") || slices.Contains(dirs, path.Dir(file)) })
+}
+
 func inOrder[V any](units map[Unit]V) []Unit {
 	return slices.SortedFunc(maps.Keys(units), func(a, b Unit) int { return strings.Compare(a.File+" "+a.Function, b.File+" "+b.Function) })
 }
@@ -139,6 +161,10 @@ func (e *Edit) readFile(source fs.FS, name string) error {
 	if err != nil {
 		return err
 	}
+	for _, after := range bytes.Split(text, []byte(`"github.com/quorate/quorate/`))[1:] { // another such string does no harm
+		dir, _, _ := bytes.Cut(after, []byte(`"`))
+		e.imports[path.Dir(name)] = append(e.imports[path.Dir(name)], string(dir))
+	}
 	if bytes.Contains(text, []byte("// go generate writes")) {
 		text = generatedFields.ReplaceAll(text, []byte("}"))
 	}
@@ -153,15 +179,23 @@ func (e *Edit) readFile(source fs.FS, name string) error {
 	var rest []byte
 	done := 0
 	for _, d := range file.Decls {
-		if f, ok := d.(*ast.FuncDecl); ok {
-			start, end := int(f.Pos()-file.FileStart), int(f.End()-file.FileStart)
-			if f.Doc != nil {
-				start = int(f.Doc.Pos() - file.FileStart)
+		u, from := Unit{File: name}, d.Pos()
+		switch d := d.(type) {
+		case *ast.FuncDecl:
+			u.Function = FunctionName(d)
+			if e.functions[u] = d; d.Doc != nil {
+				from = d.Doc.Pos()
 			}
-			u := Unit{name, FunctionName(f)}
-			e.digests[u], e.functions[u] = digest(text[start:end]), f
-			rest, done = append(rest, text[done:start]...), end
+		case *ast.GenDecl:
+			if d.Tok != token.CONST || len(d.Specs) != 1 || !hasDirective(d.Doc, "rule") {
+				continue
+			}
+			u.Function, from = d.Specs[0].(*ast.ValueSpec).Names[0].Name, d.Doc.Pos()
+			e.constantRules[u] = true
 		}
+		start, end := int(from-file.FileStart), int(d.End()-file.FileStart)
+		e.digests[u] = digest(text[start:end])
+		rest, done = append(rest, text[done:start]...), end
 	}
 	e.digests[Unit{File: name}] = digest(append(rest, text[done:]...))
 	return nil
