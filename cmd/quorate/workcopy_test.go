@@ -34,9 +34,11 @@ func appendTo(t *testing.T, file, text string) {
 }
 
 func TestNoVerdictOnAnOlderSource(t *testing.T) {
-	recording, err := filepath.Abs("../../traces/recorded/seed-19")
+	const recording = "recording"
+	recorded, err := filepath.Abs("../../traces/recorded/seed-19")
 	require.NoError(t, err)
 	enterCopy(t)
+	require.NoError(t, os.CopyFS(recording, os.DirFS(recorded)))
 	t.Setenv("PATH", t.TempDir()) // nothing may need go
 	code, _, stderr := quorate("check", "-model", "2pc3")
 	require.Equal(t, exitHolds, code)
