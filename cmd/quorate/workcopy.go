@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 
@@ -105,7 +106,7 @@ func ensureCurrent(cmd *cobra.Command) error {
 }
 
 // ownSpecification identifies the specification that is compiled in. Only a build without a commit needs to read it for that.
-func ownSpecification() string {
+var ownSpecification = sync.OnceValue(func() string {
 	name := version.OfProgram()
 	if strings.Contains(name, " commit ") {
 		return name
@@ -114,7 +115,7 @@ func ownSpecification() string {
 		return name + ", with an edit of " + firstOf(edit.Files())
 	}
 	return name
-}
+})
 
 // firstOf names the first of some files that is written by hand, and counts the others.
 func firstOf(names []string) string {
