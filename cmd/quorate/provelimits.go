@@ -1,6 +1,6 @@
 package main
 
-// This file says what a proof that has passed does not show, and where to go after one that has failed.
+// This file prints the limits of a successful proof, and the next command after a failed one.
 
 import (
 	"fmt"
@@ -35,7 +35,7 @@ func writeFolded(w io.Writer, format string, args ...any) {
 	fmt.Fprintln(w, strings.Join(lines, "\n  "))
 }
 
-// writeLimits says how far a whole proof of the Go reaches, and names what it has left out or taken for granted.
+// writeLimits prints the scope of a whole proof of the Go: its bounds, uncovered steps, assumptions and changed trusted files.
 func writeLimits(w io.Writer, p *proofPlan, actions actionsVerdict) {
 	fmt.Fprintf(w, "Proved of the Go, for up to %d replicas: election, commit and snapshot, in %d actions of spec/kraft.\n", kraft.MaxReplicas, actions.proved-actions.ofProcess)
 	fmt.Fprintf(w, "Proved of the Go, for one cluster and the logs that it can store: bootstrap and cluster-id, in %d actions of spec/composed.\n", actions.ofProcess)

@@ -22,7 +22,7 @@ import (
 	"github.com/quorate/quorate/spec"
 )
 
-// sourceNeed says which of the code that is compiled in decides a command's verdict.
+// sourceNeed lists the compiled-in code on which a command's verdict depends.
 type sourceNeed struct {
 	// places has the arguments of [workcopy.IsBelow]. If it is nil, all of the code does.
 	places []string
@@ -97,7 +97,8 @@ func ensureCurrent(cmd *cobra.Command) error {
 	changed := firstOf(newer) + " changed since this program was built"
 	switch {
 	case !wc.OwnsProgram():
-		return fmt.Errorf("%s, which is not in the working copy's bin/. Run \"make build\" and use that one, or leave %s", changed, wc.Root)
+		const remedy = `Only the working copy's own program builds itself: run "make build" and use bin/quorate`
+		return fmt.Errorf("%s. %s, or leave %s", changed, remedy, wc.Root)
 	case !need.mayBuild:
 		return fmt.Errorf("%s: run \"make build\"", changed)
 	}

@@ -1,7 +1,7 @@
 // Package workcopy relates a program to the working copy in which it runs.
 //
 // A program has a specification compiled in, and the working copy may have another. [Copy.Newer] notices that, and
-// [Copy.Restart] replaces the program. [ReadEdit] says how a source differs from the release's.
+// [Copy.Restart] replaces the program. [ReadEdit] compares a source with the release's.
 package workcopy
 
 import (

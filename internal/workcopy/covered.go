@@ -1,6 +1,6 @@
 package workcopy
 
-// This file says which parts of an edit the proof cannot judge. docs/proofs/README.md gives the reason for each trusted file.
+// This file finds the changes that the proof does not check. docs/proofs/README.md gives the reason for each trusted file.
 
 import (
 	"go/ast"

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/internal/workcopy"
 )
 
-// This file says how far a proof reaches. Nothing that is proved depends on it.
+// This file lists the functions, steps and assumptions of a proof, for its verdict. No goal depends on it.
 
 // namesOf returns the [workcopy.Unit.ID] of some functions.
 func (p *Program) namesOf(functions map[*ast.FuncDecl]bool) (names []string) {
