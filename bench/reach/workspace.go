@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -92,6 +93,12 @@ func (w *workspace) path(s step, name string) string {
 	return filepath.Join(w.dir, "steps", hash([]byte(s.command)), name)
 }
 
+// walk is the package of the core's walk. With the flag -bugs, it also measures which known bugs it would show, and prints
+// lines that knownBugs matches.
+const walk = "./internal/conformance/modelbased"
+
+var knownBugs = regexp.MustCompile(`(?m)^known bug.*`)
+
 // run runs a step with counters. Only a step that passes gets a receipt.
 func (w *workspace) run(s step) error {
 	if err := os.RemoveAll(w.path(s, "")); err != nil {
@@ -106,12 +113,17 @@ func (w *workspace) run(s step) error {
 		simulator, `GOCOVERDIR="$STEP/counters" "$REACH/tracegen" `,
 		goTest, goTest+w.cover+` -coverprofile="$STEP/profile" `,
 		"-programs ", "-exact=false -programs ", // do not spend minutes on repeating a failure
+		walk, walk+" -bugs",
 		"out/check", `"$STEP/runs"`,
 	)
 	shell := exec.Command("sh", "-c", counted.Replace(s.command))
 	shell.Env = append(os.Environ(), "REACH="+w.dir, "STEP="+w.path(s, ""))
-	if output, err := shell.CombinedOutput(); err != nil {
+	output, err := shell.CombinedOutput()
+	if err != nil {
 		return fmt.Errorf("step %q: %w\n%s", s.title, err, output)
+	}
+	for _, line := range knownBugs.FindAll(output, -1) {
+		fmt.Printf("%s\n", line)
 	}
 	if s.runs(simulator) {
 		if err := goCommand("tool", "covdata", "textfmt", "-i", counters, "-o", w.path(s, "profile")); err != nil {

@@ -24,9 +24,9 @@ stale-faults:
 added_by = go build -o bin/tools/ $(PLAN) && $(call in_modules,$(if $(PACKAGES),./,$(TESTED))) \
 	$(call script,test-level) "$(CURDIR)/bin/tools/plan" $(1) "$$(echo $(or $(PACKAGES),./...))" $(2) -tags with_tla $(TESTFLAGS)
 
-# .ci/run has the step printed for the test that is skipped here.
+# Of the tests that are skipped here, make check runs the walk, and .ci/run has the step printed for the others.
 test-merge: ## Run the tests that the merge level adds to make test (PACKAGES=./impl/... selects some)
-	@$(call added_by,merge,$(TEST) -skip '^TestPrintedCommands')
+	@$(call added_by,merge,$(TEST) -skip '^TestPrintedCommands|^TestWalk$$')
 
 test-release: ## Run the tests that the release level adds to those, for hours (PACKAGES)
 	@$(call added_by,release,go test -count=1 -v -timeout 4h -p=1)
@@ -49,12 +49,9 @@ race: ## Test the concurrent packages of every module with the race detector (PA
 	@$(call script,race) '$(if $(PACKAGES),./,$(TESTED))' '$(or $(PACKAGES),./...)' $(RACE)
 
 # The steps are those of check-impl. Those that STEPS does not match keep their last result.
-# Without STEPS, it also lists the known bugs that would change no step of the core's walk.
+# The core's walk also lists the known bugs that would change none of its steps.
 reach: ## Measure what the judged runs of make check reach, and list what is missing (STEPS=pattern repeats only some)
 	go run ./bench/reach -steps $(call quoted,$(STEPS))
-ifndef STEPS
-	cd internal/conformance/modelbased && TESTLEVEL=merge go test -vet=off -short -run TestWalk -bugs
-endif
 
 # An edit of the source replaces some mutations of the sample, and runs vary. So the least number is ten below the 88 of seed 1.
 CAUGHTFLAGS ?= -least 78
@@ -72,7 +69,7 @@ crash: ## Crash-test storage at every operation, including the removal of two se
 	go test -count=1 -v -timeout 30m -run 'TestEvery(Crash|Flush|Failure)' ./impl/snapshot ./impl/driver ./impl/quorumstate ./impl/metaprops
 
 walk: ## Run the replica's model-based tests on larger models than make test
-	go test -count=1 -v -timeout 2h -run TestWalk ./internal/conformance/modelbased
+	go test -count=1 -v -timeout 2h -run 'TestWalk|TestRandomPaths' ./internal/conformance/modelbased
 
 FUZZTIME ?= 60s
 fuzz: ## Run every fuzz target for FUZZTIME, continuing after failures (PACKAGES)

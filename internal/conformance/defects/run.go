@@ -231,7 +231,7 @@ var difference = regexp.MustCompile(`model (\S+): (.*)`)
 
 // walk records the findings of the model-based walk.
 func (m *mutant) walk(ctx context.Context, r *Report) error {
-	out, passed, ended, err := m.run(ctx, walker, "-test.failfast", "-test.run", "^TestWalk$")
+	out, passed, ended, err := m.run(ctx, walker, "-test.failfast", "-test.run", "^(TestWalk|TestRandomPaths)$")
 	if err != nil || passed {
 		return err
 	}
