@@ -148,6 +148,9 @@ func (m *member) launchKafka(t *testing.T) {
 	m.process = launch.StartTest(t, cmd)
 }
 
+// kafkaStarted is what a server logs when it serves.
+const kafkaStarted = "Kafka Server started"
+
 func (m *member) awaitKafka(t *testing.T) {
 	t.Helper()
 	log := m.kafkaLog()
@@ -156,7 +159,7 @@ func (m *member) awaitKafka(t *testing.T) {
 			t.Fatalf("kafka %d ended", m.id)
 		}
 		b, _ := os.ReadFile(log)
-		return strings.Contains(string(b), "Kafka Server started")
+		return strings.Contains(string(b), kafkaStarted)
 	})
 }
 

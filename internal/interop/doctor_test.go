@@ -225,7 +225,11 @@ func (r *incident) launch(m *member, wrapper ...string) {
 		settings, err := filepath.Abs(map[bool]string{true: "testdata/log4j2-layouts.properties", false: "testdata/log4j2-console.properties"}[r.console == nil])
 		require.NoError(r, err)
 		jars := slices.DeleteFunc(slices.Clone(kafka.jars), func(jar string) bool { return strings.Contains(jar, "slf4j-reload4j") })
-		args = slices.Concat([]string{kafka.java}, javaFlags, r.console, []string{
+		flags := javaFlags
+		if len(jars) == len(kafka.jars) {
+			flags = slices.Concat(flags, kafka.cachedClasses)
+		}
+		args = slices.Concat([]string{kafka.java}, flags, r.console, []string{
 			"-Dlog4j2.configurationFile=" + settings, "-Ddoctor.dir=" + r.dir, "-Ddoctor.name=" + r.name(m), "-cp", strings.Join(jars, ":"), kafkaServer, m.config(r.T),
 		})
 	}

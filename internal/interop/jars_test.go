@@ -28,6 +28,9 @@ type distribution struct {
 	jars        []string
 	java        string
 	javaVersion string
+
+	// cachedClasses has the flags that let a JVM start sooner, if its class path is exactly jars. It may be empty.
+	cachedClasses []string
 }
 
 // resolve finds Java and Kafka's jars, in the cache or through Maven. It returns a [kafkajars.MissingError] if this

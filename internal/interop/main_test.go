@@ -53,6 +53,9 @@ func prepare(m *testing.M) int {
 		return 1
 	}
 	fmt.Printf("interop: Apache Kafka %s, %d jars in %s, %s\n", kafka.version, len(kafka.jars), kafka.dir, kafka.javaVersion)
+	if err := kafka.cacheClasses(); err != nil {
+		fmt.Printf("interop: Kafka starts without a cache of its classes: %v\n", err)
+	}
 	dir, err := os.MkdirTemp("", "interop")
 	if err != nil {
 		fmt.Println(err)

@@ -39,16 +39,22 @@ var javaFlags = []string{
 	"--sun-misc-unsafe-memory-access=allow", "--enable-native-access=ALL-UNNAMED",
 }
 
+const logSettings = "testdata/log4j2.properties"
+
 // javaCommand returns a command that runs a Kafka class and logs to a file.
 func javaCommand(ctx context.Context, t *testing.T, log, class string, args ...string) *exec.Cmd {
 	return kafka.command(ctx, t, log, class, args...)
 }
 
 func (d *distribution) command(ctx context.Context, t *testing.T, log, class string, args ...string) *exec.Cmd {
-	settings, err := filepath.Abs("testdata/log4j2.properties")
+	settings, err := filepath.Abs(logSettings)
 	require.NoError(t, err)
 	all := append([]string{}, javaFlags...)
-	all = append(all, "-Dlog4j2.configurationFile="+settings, "-Dinterop.log="+log, "-cp", strings.Join(d.jars, ":"), class)
+	all = append(all, "-Dlog4j2.configurationFile="+settings, "-Dinterop.log="+log)
+	if !strings.HasSuffix(class, ".java") { // the launcher of source files adds modules, which the cache does not allow
+		all = append(all, d.cachedClasses...)
+	}
+	all = append(all, "-cp", strings.Join(d.jars, ":"), class)
 	return exec.CommandContext(ctx, d.java, append(all, args...)...)
 }
 
