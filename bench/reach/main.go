@@ -17,6 +17,11 @@
 //	go run ./bench/reach -steps '^$'      # none
 //	go run ./bench/reach -mutations 200   # about half an hour
 //	go run ./bench/reach -mutations 1000 -only 'impl/format/.*made false' -steps 'Kafka|settings'
+//
+// .ci/run spares the repetition. It lets make check run with counters, and passes on the results:
+//
+//	COUNTERS=$(go run ./bench/reach -counters) make check
+//	go run ./bench/reach -counted out/check/steps
 package main
 
 import (
@@ -47,6 +52,8 @@ const tolerance = 1.0
 func main() {
 	out := flag.String("out", "out/reach", "the `directory` for the results")
 	selected := flag.String("steps", "", "run only the steps whose titles match this `pattern`, and reuse the results of the others")
+	counters := flag.Bool("counters", false, "only print the value of COUNTERS with which make check counts statements")
+	counted := flag.String("counted", "", "take the results of such a make check from this `directory`, instead of running the steps")
 	var s selection
 	flag.IntVar(&s.count, "mutations", 0, "try this `number` of mutations, instead of counting statements")
 	flag.Uint64Var(&s.seed, "seed", 1, "the `seed` of the sample of mutations")
@@ -59,10 +66,14 @@ func main() {
 	err := errors.Join(badSteps, badOnly)
 	switch {
 	case err != nil:
+	case *counters:
+		var cover string
+		cover, err = coverFlag()
+		fmt.Println(cover)
 	case s.count > 0:
 		err = measureCaught(*out, s, *least)
 	default:
-		err = measure(*out, s.steps)
+		err = measure(*out, *counted, s.steps)
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "reach:", err)
@@ -70,7 +81,7 @@ func main() {
 	}
 }
 
-func measure(out string, selected *regexp.Regexp) error {
+func measure(out, counted string, selected *regexp.Regexp) error {
 	steps, err := stepsOfCheck(".")
 	if err != nil {
 		return err
@@ -81,11 +92,14 @@ func measure(out string, selected *regexp.Regexp) error {
 	}
 	var results []*result
 	for _, s := range steps {
-		if selected.MatchString(s.title) {
+		if counted != "" {
+			err = w.adopt(s, counted)
+		} else if selected.MatchString(s.title) {
 			fmt.Println("running", s.title)
-			if err := w.run(s); err != nil {
-				return err
-			}
+			err = w.run(s)
+		}
+		if err != nil {
+			return err
 		}
 		r, err := w.load(s)
 		if err != nil {

@@ -4,8 +4,10 @@ import (
 	"encoding/json"
 	"maps"
 	"os"
+	"path/filepath"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -20,7 +22,7 @@ func TestSelectSteps(t *testing.T) {
 		{Title: "stored", Command: "bin/quorate trace check traces/recorded"},
 	})
 	require.NoError(t, err)
-	assert.Equal(t, []step{{"runs", "bin/tracegen sim -out out/check"}, {"walk", "TESTLEVEL=merge go test -run Walk ./walk"}}, steps)
+	assert.Equal(t, []step{{"", "runs", "bin/tracegen sim -out out/check"}, {"", "walk", "TESTLEVEL=merge go test -run Walk ./walk"}}, steps)
 
 	_, err = selectSteps([]checksteps.Step{{Title: "real", Command: "bin/kraftd start"}})
 	assert.ErrorContains(t, err, "cannot count", "a new kind of step must not be left out silently")
@@ -54,7 +56,7 @@ func stored(t *testing.T, s step) *workspace {
 }
 
 func TestFigureMayFallByOnePoint(t *testing.T) {
-	s := step{"runs", "bin/tracegen sim"}
+	s := step{"sim", "runs", "bin/tracegen sim"}
 	w := stored(t, s)
 	r, err := w.load(s)
 	require.NoError(t, err)
@@ -67,7 +69,7 @@ func TestFigureMayFallByOnePoint(t *testing.T) {
 }
 
 func TestOutdatedResultsDoNotCount(t *testing.T) {
-	s := step{"runs", "bin/tracegen sim"}
+	s := step{"sim", "runs", "bin/tracegen sim"}
 	w := stored(t, s)
 	w.sources["impl/core/a.go"] = "edited"
 	r, err := w.load(s)
@@ -75,6 +77,27 @@ func TestOutdatedResultsDoNotCount(t *testing.T) {
 	assert.Equal(t, []string{"impl/core/a.go"}, r.edited)
 	assert.Equal(t, share{2, 10}, newCoverage(w.blocks, []*result{r}).count(func(block) bool { return true }))
 
-	_, err = w.load(step{"runs", "bin/tracegen sim -members"})
+	_, err = w.load(step{"sim", "runs", "bin/tracegen sim -members"})
 	assert.ErrorContains(t, err, "has no result")
+}
+
+func TestOnlyAStepThatPassedWithCountersIsAdopted(t *testing.T) {
+	s, dir := step{"walk", "the walk", "go test ./walk"}, t.TempDir()
+	w := stored(t, s)
+	write := func(kind, text string) {
+		require.NoError(t, os.WriteFile(filepath.Join(dir, "walk."+kind), []byte(text), 0o666))
+	}
+	write("status", "1\n")
+	write("log", "")
+	write("time", "0m0.000000s 0m0.000000s\n1m2.500000s 0m0.500000s\n")
+	assert.ErrorContains(t, w.adopt(s, dir), "has not run with counters")
+	write("profile", "mode: set\n"+module+"impl/core/a.go:3.1,5.1 2 1\n")
+	assert.ErrorContains(t, w.adopt(s, dir), "has failed")
+	write("status", "0\n")
+	require.NoError(t, w.adopt(s, dir))
+
+	r, err := w.load(s)
+	require.NoError(t, err)
+	assert.Equal(t, 63*time.Second, r.cpu)
+	assert.Equal(t, share{2, 10}, newCoverage(w.blocks, []*result{r}).count(func(block) bool { return true }))
 }

@@ -93,12 +93,6 @@ func (w *workspace) path(s step, name string) string {
 	return filepath.Join(w.dir, "steps", hash([]byte(s.command)), name)
 }
 
-// walk is the package of the core's walk. With the flag -bugs, it also measures which known bugs it would show, and prints
-// lines that knownBugs matches.
-const walk = "./internal/conformance/modelbased"
-
-var knownBugs = regexp.MustCompile(`(?m)^known bug.*`)
-
 // run runs a step with counters. Only a step that passes gets a receipt.
 func (w *workspace) run(s step) error {
 	if err := os.RemoveAll(w.path(s, "")); err != nil {
@@ -113,7 +107,6 @@ func (w *workspace) run(s step) error {
 		simulator, `GOCOVERDIR="$STEP/counters" "$REACH/tracegen" `,
 		goTest, goTest+w.cover+` -coverprofile="$STEP/profile" `,
 		"-programs ", "-exact=false -programs ", // do not spend minutes on repeating a failure
-		walk, walk+" -bugs",
 		"out/check", `"$STEP/runs"`,
 	)
 	shell := exec.Command("sh", "-c", counted.Replace(s.command))
@@ -122,6 +115,45 @@ func (w *workspace) run(s step) error {
 	if err != nil {
 		return fmt.Errorf("step %q: %w\n%s", s.title, err, output)
 	}
+	if err := os.RemoveAll(w.path(s, "runs")); err != nil {
+		return err
+	}
+	return w.keep(s, counters, output, shell.ProcessState.UserTime()+shell.ProcessState.SystemTime())
+}
+
+// adopt takes the result of a step from the directory in which make check has left it. run-step.sh lists the files.
+func (w *workspace) adopt(s step, dir string) error {
+	files := map[string][]byte{"status": nil, "log": nil, "time": nil}
+	if s.runs(goTest) {
+		files["profile"] = nil
+	}
+	for kind := range files {
+		text, err := os.ReadFile(filepath.Join(dir, s.name+"."+kind))
+		if err != nil {
+			return fmt.Errorf("step %q has not run with counters: %w", s.title, err)
+		}
+		files[kind] = text
+	}
+	if string(files["status"]) != "0\n" {
+		return fmt.Errorf("step %q has failed", s.title)
+	}
+	var cpu time.Duration
+	for field := range strings.FieldsSeq(string(files["time"])) {
+		part, _ := time.ParseDuration(field) // it is only printed
+		cpu += part
+	}
+	err := errors.Join(os.RemoveAll(w.path(s, "")), os.MkdirAll(w.path(s, ""), 0o777), os.WriteFile(w.path(s, "profile"), files["profile"], 0o666))
+	if err != nil {
+		return err
+	}
+	return w.keep(s, filepath.Join(dir, s.name+".counters"), files["log"], cpu)
+}
+
+// knownBugs matches the lines in which the core's walk says which known bugs it would show.
+var knownBugs = regexp.MustCompile(`(?m)^known bug.*`)
+
+// keep stores the result of a step that has passed. A test has written its profile, and the simulator a directory of counters.
+func (w *workspace) keep(s step, counters string, output []byte, cpu time.Duration) error {
 	for _, line := range knownBugs.FindAll(output, -1) {
 		fmt.Printf("%s\n", line)
 	}
@@ -130,10 +162,7 @@ func (w *workspace) run(s step) error {
 			return err
 		}
 	}
-	if err := os.RemoveAll(w.path(s, "runs")); err != nil {
-		return err
-	}
-	text, err := json.Marshal(receipt{shell.ProcessState.UserTime() + shell.ProcessState.SystemTime(), w.sources})
+	text, err := json.Marshal(receipt{cpu, w.sources})
 	if err != nil {
 		return err
 	}

@@ -50,8 +50,9 @@ race: ## Test the concurrent packages of every module with the race detector (PA
 
 # The steps are those of check-impl. Those that STEPS does not match keep their last result.
 # The core's walk also lists the known bugs that would change none of its steps.
+# COUNTED is the directory out/check/steps of a make check with COUNTERS. Then no step is repeated.
 reach: ## Measure what the judged runs of make check reach, and list what is missing (STEPS=pattern repeats only some)
-	go run ./bench/reach -steps $(call quoted,$(STEPS))
+	go run ./bench/reach -steps $(call quoted,$(STEPS)) $(if $(COUNTED),-counted $(call quoted,$(COUNTED)))
 
 # An edit of the source replaces some mutations of the sample, and runs vary. So the least number is ten below the 88 of seed 1.
 CAUGHTFLAGS ?= -least 78

@@ -8,8 +8,15 @@
 #	NAME.time    its CPU times, as the shell's `times` prints them
 #	NAME.shown   what show-steps.sh prints: one line, and the output after a failure or if DETAILS is set
 #	NAME.status  its exit code. This file comes last.
+#
+# With COUNTERS, the simulator also fills the directory NAME.counters, and a test writes NAME.profile.
 field() { awk -F ' *[|] *' -v name="$1" -v n="$2" '$2 == name { print $n }' tools/make/check-steps.txt; }
 title=$(field "$1" 3) command=$(field "$1" 4) files=out/check/steps/$1
+if [ -n "$COUNTERS" ] && [ "$1" != smoke ]; then # make reach leaves out the benchmarks
+	mkdir "$files.counters"
+	export GOCOVERDIR="$PWD/$files.counters"
+	command=$(printf '%s\n' "$command" | sed "s|go test |&$COUNTERS -coverprofile=$files.profile |")
+fi
 run='echo $$ >"$0.pid" && eval "exec env $1"'
 
 trap 'exit 130' INT
