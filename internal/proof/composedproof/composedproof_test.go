@@ -175,8 +175,9 @@ func TestUntakenActionsAreReported(t *testing.T) {
 	assert.NotContains(t, untaken, "Claim")
 }
 
+// make check tries only the first states of each model.
 func TestDefaultModelsRefineInAllStates(t *testing.T) {
-	testlevel.Require(t, testlevel.Merge)
+	testlevel.Require(t, testlevel.Release)
 	for _, target := range kraftproof.Default(Targets(theory(t), nil)) {
 		if target.OutOfScope != nil || target.Name == composedwalks.Name {
 			continue
