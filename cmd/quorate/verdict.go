@@ -177,7 +177,8 @@ func (j *judgement) whyGuardIsOpen(stop symbolic.Result) (reason, next string) {
 	t = t.With(t.Action(action).Without(guard))
 	facts := slices.DeleteFunc(slices.Clone(t.Facts), func(f *logic.Fact) bool { return f.Kind == "axiom" })
 	run := kraftproof.Solve(j.cmd.Context(), j.proof.solver, kraftproof.ProofChecks(t, facts), j.gate.Options.Workers, func(int, kraftproof.Check) {})
-	exclude := "decide whether a run can reach that state. If one can, the action needs the guard. Otherwise exclude the state with a fact in " + factsFor(stop) + "."
+	exclude := "decide whether a run can reach that state. If none can, exclude it with a fact in " + factsFor(stop) +
+		". If one can, restore the guard, or change the model in docs/proofs to say why the step is safe."
 	switch theorems := run.TheoremsLost(t); {
 	case run.Status() == kraftproof.Passed:
 		return reason + "No theorem needs " + stop.Guard + ".", "remove the guard " + guard + " from " + action + " in docs/proofs, and run this check again."

@@ -37,7 +37,7 @@ var (
 		"internal/shared/typecheck/", "internal/workcopy/", "cmd/quorate/", "spec/reviewed.go", "spec/internal/tables/",
 	}
 	// subjects has the rules by which recordings are judged.
-	subjects = []string{"spec/kraft/*.go", "spec/kraft/runner/", "spec/kraft/released/", "spec/bootstrap/*.go", "spec/clusterid/*.go", "spec/composed/*.go", "spec/*/values/"}
+	subjects = []string{"spec/kraft/*.go", "spec/kraft/runner/", "spec/kraft/released/", "spec/bootstrap/*.go", "spec/clusterid/*.go", "spec/composed/*.go", "spec/*/values/*.go"}
 )
 
 // needOf returns the need of a command, or nil if no specification decides its result.

@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -93,4 +94,14 @@ func TestSourceHasAllThatDecidesAVerdict(t *testing.T) {
 			assert.NotEmpty(t, files, "embed %s in doc.go", dir)
 		}
 	}
+}
+
+// A pattern that matches nothing would let a command answer for an older source.
+func TestEachNeededPlaceIsEmbedded(t *testing.T) {
+	unmatched := slices.Concat(prover, subjects)
+	require.NoError(t, fs.WalkDir(root.Source, ".", func(name string, d fs.DirEntry, err error) error {
+		unmatched = slices.DeleteFunc(unmatched, func(place string) bool { return !d.IsDir() && workcopy.IsBelow(name, place) })
+		return err
+	}))
+	assert.Empty(t, unmatched)
 }

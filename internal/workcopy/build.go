@@ -81,6 +81,10 @@ func (c *Copy) replace(ctx context.Context, log io.Writer, pkg, program string) 
 	if err := c.Go(ctx, log, append(buildFlags(), "-o", built, pkg)...); err != nil {
 		return err
 	}
+	// An edit may compile, and then panic while its package is initialized. Such a program could not build the correction.
+	if out, err := exec.CommandContext(ctx, built, "-help").CombinedOutput(); err != nil {
+		return fmt.Errorf("the new build does not start: %w\n%s", err, out)
+	}
 	return os.Rename(built, program)
 }
 

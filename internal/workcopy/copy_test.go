@@ -107,6 +107,11 @@ func TestRestart(t *testing.T) {
 
 	require.NoError(t, os.WriteFile("../mistake.go", []byte("package main\nvar x int = 1.5\n"), 0o644))
 	assert.Regexp(t, `(?s)mistake.go:2.*go build: exit status 1$`, run("again"))
+
+	require.NoError(t, os.WriteFile("../mistake.go", []byte("package main\nfunc init() { panic(`a typo`) }\n"), 0o644))
+	assert.Regexp(t, `(?s)does not start.*a typo`, run("again"))
+	require.NoError(t, os.Remove("../mistake.go"))
+	assert.Equal(t, "again[two words]", run("again"))
 	left, err := os.ReadDir("../bin")
 	require.NoError(t, err)
 	assert.Len(t, left, 1)

@@ -13,7 +13,7 @@ import (
 
 // contracts has the Go for which the proof has a contract, and the files of those contracts.
 func contracts() []string {
-	places := []string{"internal/proof/meaning/*contracts.go", "internal/proof/meaning/guarantees.go", "spec/kraft/history.go"}
+	places := []string{"internal/proof/meaning/*contracts.go", "internal/proof/meaning/guarantees.go", "spec/kraft/history.go", guardsFile}
 	for _, pattern := range spec.ReviewedFiles() {
 		places = append(places, "spec/"+pattern)
 	}
@@ -68,6 +68,31 @@ var (
 	beyondScope   = []string{"spec/composed/othercluster.go", "spec/composed/sharedid.go"}
 )
 
+// switches has the names by which a step asks about a second cluster or a shared node id. The proof executes such a step, but
+// not those branches of it.
+var switches = []string{"OtherCluster", "SharesID", "Other", "Elsewhere", "EarlierElsewhere", "nodeID"}
+
+// partlyExecuted has the [Unit.ID] of each function of the release that mentions a switch, so that removing the mention is
+// noticed too, and of those that decide something only with a switch on.
+var partlyExecuted = []string{
+	"spec/composed.Take", "spec/composed.Ctx.AsHandled", "spec/composed.Ctx.handle", "spec/composed.Ctx.read",
+	"spec/composed.Ctx.adoptScanned", "spec/composed.Ctx.endScan", "spec/composed.Process.afterHandler",
+	"spec/clusterid.Ctx.MayJoinQuorum", "spec/clusterid.Lists", "spec/clusterid.ignoresStaticVoters",
+	"spec/clusterid.Ctx.Disconnect", "spec/clusterid.resumesScan",
+}
+
+// mentionsSwitch reports whether a function of the composed specification has one of the switches.
+func (e *Edit) mentionsSwitch(u Unit) bool {
+	if f := e.functions[u]; f != nil && IsBelow(u.File, "spec/composed/*.go") {
+		for n := range ast.Preorder(f) {
+			if name, ok := n.(*ast.Ident); ok && slices.Contains(switches, name.Name) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // Uncovered returns the changes of the specification that may alter a step, and that a proof has not read. executed has the
 // [Unit.ID] of each function that it has executed. Trusted files are left to [Edit.Trusted].
 func (e *Edit) Uncovered(executed map[string]bool) []Unit {
@@ -76,7 +101,7 @@ func (e *Edit) Uncovered(executed map[string]bool) []Unit {
 		switch {
 		case !IsBelow(u.File, "spec/") || isTrusted(u.File):
 			return false
-		case IsBelow(u.File, beyondScope...):
+		case IsBelow(u.File, beyondScope...) || slices.Contains(partlyExecuted, u.ID()) || inSteps[u] && e.mentionsSwitch(u):
 			return true
 		case e.constantRules[u]:
 			return !e.isMentioned(u.Function, executed)

@@ -31,6 +31,9 @@ var Released []byte
 // recorded has the directories whose files are compared.
 var recorded = []string{"spec", "docs/proofs", "internal/proof", "internal/shared/typecheck"}
 
+// guardsFile is compared too: it decides whether a guard of the specification counts.
+const guardsFile = "checker/module/guards.go"
+
 // protocol has the packages of which the proof executes only some functions. Each of their functions is a unit.
 var protocol = []string{"spec/kraft", "spec/kraft/runner", "spec/bootstrap", "spec/clusterid", "spec/composed"}
 
@@ -75,6 +78,9 @@ func ReadEdit(source fs.FS, released []byte) (*Edit, error) {
 		if err := e.readTree(source, root); err != nil {
 			return nil, err
 		}
+	}
+	if err := e.readFile(source, guardsFile); err != nil {
+		return nil, err
 	}
 	differs := maps.Clone(e.digests)
 	for line := range strings.Lines(string(released)) {

@@ -48,7 +48,9 @@ func TestEditsOfTheRealSource(t *testing.T) {
 	unedited, err := ReadEdit(source, nil)
 	require.NoError(t, err)
 	released := unedited.Digests()
-	executed := map[string]bool{"spec/kraft.mayExpose": true, "spec/clusterid.Ctx.VotesWithoutID": true}
+	executed := map[string]bool{
+		"spec/kraft.mayExpose": true, "spec/clusterid.Ctx.VotesWithoutID": true, "spec/clusterid.Ctx.MayJoinQuorum": true, "spec/composed.Ctx.Ready": true,
+	}
 
 	const end = "" // as the old text, it appends the new one
 	for name, row := range map[string]struct {
@@ -72,6 +74,15 @@ func TestEditsOfTheRealSource(t *testing.T) {
 		"a constant that the proof reads": {
 			file: "spec/clusterid/scan.go", old: "const staticMayDiscover = ", new: "const staticMayDiscover = !", changed: "staticMayDiscover in spec/clusterid/scan.go",
 		},
+		"a guard that matters only with a shared node id": {
+			file: "spec/clusterid/scan.go", old: "|| !Lists(staticVoters", new: "|| node == 0 || !Lists(staticVoters",
+			changed: "MayJoinQuorum in spec/clusterid/scan.go", uncovered: "MayJoinQuorum in spec/clusterid/scan.go",
+		},
+		"a new branch for a second cluster": {
+			file: "spec/composed/node.go", old: "Ready(p *Process) bool {", new: "Ready(p *Process) bool {\nif p.Other {\nreturn true\n}",
+			changed: "Ready in spec/composed/node.go", uncovered: "Ready in spec/composed/node.go",
+		},
+		"the rule for dropped guards": {file: guardsFile, old: end, new: "var more int", changed: guardsFile, trusted: guardsFile},
 		"a formula and its helper": {
 			file: "spec/kraft/commit.go", old: end, new: "//spec:invariant\nfunc own(r *Replica) bool { return ownPart(r) }\nfunc ownPart(r *Replica) bool { return true }",
 			changed: "own in spec/kraft/commit.go, ownPart in spec/kraft/commit.go",
@@ -103,7 +114,7 @@ func TestEditsOfTheRealSource(t *testing.T) {
 			assert.Equal(t, row.changed, join(edit.Changed))
 			assert.Equal(t, row.trusted, strings.Join(edit.Trusted(), ", "))
 			assert.Equal(t, row.uncovered, join(edit.Uncovered(executed)))
-			assert.Equal(t, row.file == "spec/kraft/runner/trial.go", edit.ChangesContracts())
+			assert.Equal(t, row.file == "spec/kraft/runner/trial.go" || row.file == guardsFile, edit.ChangesContracts())
 			assert.Equal(t, row.file == "docs/proofs/model.fol", edit.ChangesModel())
 			if name == "a rule" {
 				assert.True(t, edit.Reaches("spec/kraft") && edit.Reaches("spec/composed") && edit.Reaches("spec/timers"))
@@ -140,4 +151,13 @@ func TestEachPlaceExists(t *testing.T) {
 			assert.True(t, found, place)
 		}
 	}
+	var ids []string
+	inSteps := edit.inSteps()
+	for _, u := range edit.Changed {
+		ids = append(ids, u.ID())
+		if inSteps[u] && edit.mentionsSwitch(u) && !IsBelow(u.File, beyondScope...) {
+			assert.Contains(t, partlyExecuted, u.ID())
+		}
+	}
+	assert.Subset(t, ids, partlyExecuted)
 }
